@@ -2,6 +2,7 @@
 #include "config/parse.hpp"
 
 #include "config/builder/builder.hpp"
+#include "config/defaults_marker.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/scan.hpp"
 #include "config/text/standard_text.hpp"
@@ -28,6 +29,7 @@ ParseResult parse_standard_text(std::string_view xml, std::string const& file_na
     if (spec.quorum_disk && xml.size() > small_disk_holds)
         problems.warning(1, "the file has " + std::to_string(xml.size()) + " bytes, which is too large for a quorum disk smaller than 64 MiB. A takeover needs the configuration on the quorum disk, so use a disk of at least 64 MiB");
     for (GroupSpec& g : spec.groups) g.resources.shrink_to_fit();  // it is kept for as long as it counts
+    result.has_marker = document.RootElement()->Attribute(marker_attribute, marker_value) != nullptr;
     result.telling = builder.telling();
     if (!problems.any_error()) result.spec = std::move(spec);
     result.problems = problems.take();

@@ -40,6 +40,7 @@ struct ParseResult {
     Telling telling;                // counts where there is a spec
     std::vector<Problem> problems;  // by line
     std::string rewritten;          // the text to store instead, if it was readable only as standard text (standard_text.hpp)
+    bool has_marker = false;        // See defaults_marker.hpp. It does not change `spec`.
 };
 
 // What counts was accepted, perhaps by an older clusterd: rules that are newer than that are warnings there, so that a node that is upgraded

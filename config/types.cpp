@@ -101,8 +101,7 @@ std::vector<ElementInfo> make_elements() {
            .min = "1"},
           {.name = "defaults",
            .kind = Kind::choice,
-           .description = "the version of clusterd whose default behaviour applies",
-           .default_value = "0.5",
+           .description = "",  // See defaults_marker.hpp.
            .choices = {"0.5", "0.6", "0.7"},
            .since = Release::v0_6},
           description}},
@@ -445,7 +444,7 @@ std::vector<ElementInfo> make_elements() {
           {.name = "label", .kind = Kind::name, .description = "only in a group: the check's name in messages and metrics; by default, the name of the check's program or type", .since = Release::v0_2},
           {.name = "patience",
            .kind = Kind::duration,
-           .description = "only in a resource: an answer later than 'timeout' is then only a warning. The check fails when the service has answered neither the check nor its clients for this long, or 20 times as long while the service is working",
+           .description = "only in a resource: an answer later than 'timeout' is then only a warning. The check fails when the service has answered neither the check nor its clients for this long, or 20 times as long while the service is working. For a check that asks a server and has no 'timeout', the default is 30s",
            .min = "1s",
            .max = "1h",
            .since = Release::v0_5},

@@ -60,7 +60,7 @@ enum class OnChange : std::uint8_t {
 struct Attribute {
     std::string_view name;
     AttributeKind kind = AttributeKind::text;
-    std::string_view description;  // one line
+    std::string_view description;  // One line. An attribute without one has no effect, and the manual omits it.
     bool required = false;
     std::string_view default_value = {};  // empty = none
     std::vector<std::string_view> choices = {};

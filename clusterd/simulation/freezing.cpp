@@ -28,7 +28,9 @@ void Cluster::freeze_listed(Machine& owner) {
         Running& running = owner.running.at(name);
         running.frozen = running.truth != Truth::off && running.truth != Truth::dying;
         running.is_outdated = false;
-        if (running.frozen) probe("a resource was frozen");
+        if (!running.frozen) continue;
+        probe("a resource was frozen");
+        if (logging) note(std::string(name_of(owner.self)) + ": " + name + " is frozen");
     }
     after(longest_freeze.count() + (60'000 * ms), [&owner, since = owner.frozen_since] {
         if (owner.frozen_since == since && owner.node && !owner.frozen)
@@ -42,6 +44,7 @@ void Cluster::thaw_resources(Machine& owner) {
     for (auto& [name, running] : owner.running) {
         if (!std::exchange(running.frozen, false)) continue;
         probe("a resource was thawed");
+        if (logging) note(std::string(name_of(owner.self)) + ": " + name + " is thawed");
         if (running.is_outdated && !stale(owner.self))
             throw Violation("freeze", std::string(name_of(owner.self)) + " thaws " + name + ", which the peer has run since");
         check_two_owners(name);

@@ -63,7 +63,6 @@ Spec SpecBuilder::build(Element const& root) {
     ElementAttributes const given(root, {&element("cluster").attributes}, problems_);
     spec_.cluster = given.text("name");
     spec_.version = static_cast<std::uint64_t>(given.integer("version", 1));
-    spec_.defaults = given.text("defaults") == "0.7" ? Defaults::v0_7 : given.text("defaults") == "0.6" ? Defaults::v0_6 : Defaults::v0_5;
     children(root, {{"node", [&](Element const& e) { node(e); }},
                     {"quorum", [&](Element const& e) { quorum(e); }},
                     {"watchdog", [&](Element const& e) { watchdog(e); }},
@@ -84,8 +83,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_fences();
     check_depends();
     expand_addresses();
-    bool const has_safeguards = spec_.defaults >= Defaults::v0_6;
-    if (has_safeguards && !problems_.any_error()) order_after_filesystems(spec_);
+    if (!problems_.any_error()) order_after_filesystems(spec_);
     for (TypeInfo const& type : resource_types())
         if (type.validate_file != nullptr && attributes_.contains(&type)) type.validate_file(spec_, validation_);
     check_warm();
@@ -96,8 +94,8 @@ Spec SpecBuilder::build(Element const& root) {
     check_room();
     check_addresses();
     check_tiebreaker();
-    if (has_safeguards && !problems_.any_error()) add_safeguards(spec_);
-    if (spec_.defaults >= Defaults::v0_7 && !problems_.any_error()) add_server_checks(spec_);
+    if (!problems_.any_error()) add_safeguards(spec_);
+    if (!problems_.any_error()) add_server_checks(spec_);
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
         problems_.warning(
             root.GetLineNum(),
@@ -368,8 +366,9 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
         }
     }
     if (auto const options = made.type == "file-share" ? with_options_of_lines(e.Attribute("options")) : std::nullopt; options && given.text("server") != "kernel") {
-        if (spec_.defaults >= Defaults::v0_6) made.attributes["options"] = *options;
-        else problems_.warning(given.line("options"), given.what() + ": attribute 'options': a line break does not separate two settings, so the second one has no effect; add a semicolon");
+        std::string const joined = std::exchange(made.attributes["options"], *options);
+        // Older versions stored such lines as one setting, and so did not check the later ones.
+        if (problems_.is_about_stored_text() && why_no_share(made.attributes, "options")) made.attributes["options"] = joined;
     }
     if (type->validate != nullptr) type->validate({given, made, given.what(), validation_});
     if (e.NoChildren()) return of.resources.push_back(std::move(made));
@@ -410,7 +409,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of, std::string const& 
     made.start_period_adapts = !given.given("start-period");
     made.start_period = given.given("start-period") ? given.duration("start-period") : agent->checks_the_node ? Duration{0} : of.online_timeout;
     if (given.given("patience")) made.attributes["patience"] = given.text("patience");
-    else if (spec_.defaults >= Defaults::v0_6 && !of.type.empty() && !given.given("timeout") && is_patient_by_default(made.type)) made.attributes["patience"] = usual_patience;
+    else if (!of.type.empty() && !given.given("timeout") && is_patient_by_default(made.type)) made.attributes["patience"] = usual_patience;
     if (given.given("patience") && of.type.empty()) problems_.error(e.GetLineNum(), what + ": attribute 'patience' is only for a check of a resource; remove it");
     if (agent->validate != nullptr) agent->validate({given, of, what, validation_});
     if (of.health.size() == config_max_checks) problems_.newer_rule(e.GetLineNum(), what + ": too many health checks; the limit is " + std::to_string(config_max_checks) + " per resource");

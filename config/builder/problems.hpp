@@ -14,6 +14,7 @@ public:
     void newer_rule(int line, std::string message) { add({line, standing_ == Standing::counts, std::move(message)}); }
     // Nobody reads the warnings about a configuration that is active already, and a worker may be in a hurry to parse it.
     bool wants_advice() const { return standing_ == Standing::proposed && !full(); }
+    bool is_about_stored_text() const { return standing_ == Standing::counts; }
     bool any_error() const { return errors_ > 0; }
     // No more will be told in full: searching for names that are near would be work for nothing.
     bool full() const { return problems_.size() >= config_max_problems; }

@@ -4,8 +4,8 @@
 #include "config/edit/dependencies.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
-#include "config/edit/habits.hpp"
 #include "config/resource_types/shares.hpp"
+#include "config/safeguards.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
@@ -65,9 +65,10 @@ std::optional<std::string> visible_share_name(std::string const& directory) {
     return directory;
 }
 
-std::string check_line(Attributes attributes, Defaults defaults) {
-    bool const is_patient = defaults >= Defaults::v0_6 && value_in(attributes, "timeout").empty() &&
-                            is_patient_by_default(value_in(attributes, "type"));
+constexpr char page_check_interval[] = "15s";  // Each request of a page may run the whole application.
+
+std::string check_line(Attributes attributes) {
+    bool const is_patient = value_in(attributes, "timeout").empty() && is_patient_by_default(value_in(attributes, "type"));
     if (!is_patient && value_in(attributes, "patience").empty()) attributes.emplace_back("patience", usual_patience);
     return start_tag("health", attributes, true);
 }
@@ -81,13 +82,13 @@ std::vector<std::string> lines_of_check(ProfileCheck check, ServiceElement const
     }
     if (value_in(check.attributes, "type") == "http" && value_in(check.attributes, "every").empty())
         check.attributes.emplace_back("every", page_check_interval);
-    std::vector<std::string> lines{check_line(check.attributes, service.defaults)};
+    std::vector<std::string> lines{check_line(check.attributes)};
     if (!check.note.empty()) lines.insert(lines.begin(), "<!-- " + check.note + " -->");
     return lines;
 }
 
 std::vector<std::string> health_lines(ServiceElement const& service) {
-    if (!service.health_url.empty()) return {check_line({{"type", "http"}, {"url", service.health_url}}, service.defaults)};
+    if (!service.health_url.empty()) return {check_line({{"type", "http"}, {"url", service.health_url}})};
     std::optional<ProfileCheck> const& check = service.profile.check;
     if (check && check->port == service.port) return lines_of_check(*check, service);
     std::vector<std::string> lines;
@@ -95,8 +96,7 @@ std::vector<std::string> health_lines(ServiceElement const& service) {
     // systemd keeps the unit of an init script active after its daemon has died.
     if (service.port == 0 && service.has_processes) lines.push_back(start_tag("health", {{"type", "process"}}, true));
     if (service.port == 0) return lines;
-    lines.push_back(check_line(
-        {{"type", "tcp"}, {"address", format_address(service.address)}, {"port", std::to_string(service.port)}}, service.defaults));
+    lines.push_back(port_check_line(format_address(service.address), service.port));
     return lines;
 }
 
@@ -395,8 +395,7 @@ private:
                                address.value_or(*parse_address("127.0.0.1")),
                                wanted_.port.value_or(address ? default_port_at(*address) : 0),
                                wanted_.has_processes,
-                               wanted_.profile,
-                               spec_.defaults};
+                               wanted_.profile};
         std::optional<ProfileCheck>& check = service.profile.check;
         if (check && service.port == 0 && (wanted_.port || (!address && uses_address(*check)))) check.reset();
         std::ranges::copy(service_lines(service), std::back_inserter(lines_));
@@ -533,14 +532,16 @@ private:
 
 }  // namespace
 
+std::string port_check_line(std::string const& address, int port) {
+    return check_line({{"type", "tcp"}, {"address", address}, {"port", std::to_string(port)}});
+}
+
 std::vector<std::string> service_lines(ServiceElement const& service) {
     Attributes attributes{{"name", service.name}, {"unit", service.unit}};
     Profile const& profile = service.profile;
-    bool const needs_habit = runs_a_server(service.unit) && service.defaults < Defaults::v0_6;
     for (auto const& [name, value] : Attributes{{"stop-signal", profile.stop_signal},
                                                 {"online-timeout", profile.start_timeout},
-                                                {"offline-timeout", profile.stop_timeout},
-                                                {"fault-follows", needs_habit ? "restart" : ""}})
+                                                {"offline-timeout", profile.stop_timeout}})
         if (!value.empty() && std::ranges::count(service.attributes, name, &Attributes::value_type::first) == 0)
             attributes.emplace_back(name, value);
     std::ranges::copy(service.attributes, std::back_inserter(attributes));

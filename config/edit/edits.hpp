@@ -53,9 +53,11 @@ struct ServiceElement {
     IpAddress address = {};  // Without a URL, the health check connects to this address, unless the port is 0.
     int port = 0;
     bool has_processes = false;
-    Profile profile = {};                // Its check replaces the plain check of the same port.
-    Defaults defaults = Defaults::v0_5;  // What they give is not written.
+    Profile profile = {};  // Its check replaces the plain check of the same port.
 };
+
+// The <health> element that checks a TCP port.
+std::string port_check_line(std::string const& address, int port);
 
 // The <service> element of `setup` and of `add`. A tab at the start of a line is one level of indentation.
 std::vector<std::string> service_lines(ServiceElement const& service);

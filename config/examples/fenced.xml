@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- A database on a shared disk that does not support reservations. The group is taken over only after the lost node has been powered off:
      by its management controller or, if that has lost power too, by its switched power outlet. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -5,7 +5,7 @@
 
      The address starts last and stops first. During a move, a client therefore gets no response and retries. If the server reported a missing
      share instead, the client's programs would see an error. -->
-<cluster name="office" version="1" defaults="0.7">
+<cluster name="office" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

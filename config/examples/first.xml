@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- A first configuration (docs/reference/install.md): nginx behind a virtual IP address, with a quorum disk. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -1,7 +1,7 @@
 <?xml version="1.0"?>
 <!-- A virtual IP address in front of HAProxy, as keepalived is often used. systemd runs HAProxy on both nodes, outside the cluster.
      The address goes to the node on which HAProxy works. See docs/reference/groups.md. -->
-<cluster name="proxy" defaults="0.7">
+<cluster name="proxy">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Heartbeats over IPv6 and IPv4, a virtual IP address of each family, and slow timing for a link between two sites. -->
-<cluster name="sites" version="1" defaults="0.7">
+<cluster name="sites" version="1">
   <node name="alpha"> <link address="fd00:50::1"/> <link address="192.168.50.1"/> </node>
   <node name="beta">  <link address="fd00:50::2"/> <link address="192.168.50.2"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

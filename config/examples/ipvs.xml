@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- A load balancer in the kernel (IPVS with NAT), in front of two web servers whose default gateway is 10.0.1.1.
      Both nodes need net.ipv4.ip_forward=1 and an address of their own in 10.0.1.0/24. See docs/reference/recipes.md. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- An iSCSI target that exports a logical volume. tgt runs in user space, so the target ends with the permit to run resources.
      See docs/reference/recipes.md for /etc/clusterd/targets.conf. -->
-<cluster name="san" version="1" defaults="0.7">
+<cluster name="san" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- A NAT gateway whose forwarded connections survive a move and a failover. conntrackd runs on both nodes, and copies the
      connection states to the standby. docs/reference/recipes.md has the firewall rules, conntrackd.conf and the script conntrack-role. -->
-<cluster name="office" version="1" defaults="0.7">
+<cluster name="office" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

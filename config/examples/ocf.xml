@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- OCF agents from the package resource-agents, with the same parameters as in Pacemaker. For addresses and filesystems, prefer clusterd's
      own types, which are also stopped when a node hangs and its permit expires. Processes that an agent starts are killed with its cgroup. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -5,7 +5,7 @@
      The health check logs in with a role without privileges: CREATE ROLE clusterd LOGIN; add "host postgres clusterd 10.0.0.0/24 trust" to
      pg_hba.conf, or use password-file. Committed transactions are on the disk, so a power cut loses none of them. During a move, PostgreSQL
      writes a checkpoint before it stops, which determines how long the move of a busy database takes. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

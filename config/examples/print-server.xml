@@ -3,7 +3,7 @@
      this one, with net.ipv4.ip_nonlocal_bind). Clients print to ipp://10.0.0.100/printers/laser. Only the queues and the address move. Jobs that
      were not printed before a move wait on the node that accepted them until the group returns.
      'clusterctl protect cups' lets them move too. See docs/reference/types/print-queue.md. -->
-<cluster name="office" version="1" defaults="0.7">
+<cluster name="office" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -2,7 +2,7 @@
 <!-- Redis Cluster with four shards on two machines. clusterd decides which server of each shard is the primary.
      Clients connect to the nodes' own addresses, so link="2" selects the network that clients can reach.
      See docs/reference/redis-recipes.md. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

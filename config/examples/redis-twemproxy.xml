@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- twemproxy (nutcracker) in front of four Redis shards. The proxy runs on both nodes, and clients reach it at
      10.0.0.100:6379. docs/reference/redis-recipes.md has the file nutcracker.yml. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

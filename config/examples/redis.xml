@@ -4,7 +4,7 @@
 
      Clients write to 10.0.0.100. The address 10.0.0.101 is for reads: it is on the replica's node, and moves to the primary
      while no replica is current. docs/reference/types/redis.md describes which writes a failover can lose. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

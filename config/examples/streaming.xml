@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- An Icecast streaming server. Icecast runs on both nodes, and the encoder sends the stream to both. Listeners use the virtual IP
      address, and find the stream ready on the other node when they reconnect. See docs/reference/recipes.md. -->
-<cluster name="radio" version="1" defaults="0.7">
+<cluster name="radio" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -2,7 +2,7 @@
 <!-- Both nodes are active: each is preferred for one group, and takes over the other group if its peer is lost. This example shows a script,
      several health checks, secret files, and a dependency with `or`. Without a password, Redis refuses other hosts unless its
      protected mode is off. Turn it off only on a network that you trust. -->
-<cluster name="office" version="7" defaults="0.7">
+<cluster name="office" version="7">
   <node name="alpha"> <link address="192.168.50.1" port="7790"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2" port="7790"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

@@ -2,7 +2,7 @@
 <!-- A web server behind a virtual IP address. nginx runs in the foreground, so clusterd detects its exit immediately.
      The health check fetches a page through the address, as clients do. nginx listens on all addresses (`listen 80`), so
      warm="yes" lets a move start it on the other node before the address moves. -->
-<cluster name="shop" version="1" defaults="0.7">
+<cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>

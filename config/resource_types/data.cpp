@@ -258,8 +258,8 @@ TypeInfo data_type() {
          .since = Release::v0_5},
         {.name = "seal",
          .kind = AttributeKind::yes_no,
-         .description = "whether every access to the path fails where the data is not in use; no shows that node's old "
-                        "directory, and is the default without defaults=\"0.6\"",
+         .description = "whether every access to the path fails where the data is not in use; the default is yes, and no "
+                        "shows that node's old directory",
          .since = Release::v0_5,
          .on_change = OnChange::adjust_driver},
     };

@@ -167,13 +167,11 @@ std::vector<Attribute> filesystem_attributes() {
          .planned = {"watchdog"}},
         {.name = "uuid",
          .kind = AttributeKind::uuid,
-         .description = "the only ext3, ext4 or xfs filesystem that may be mounted; with defaults=\"0.6\", the default is the one "
-                        "that was mounted first",
+         .description = "the only ext3, ext4 or xfs filesystem that may be mounted; the default is the one that was mounted first",
          .since = Release::v0_6},
         {.name = "seal",
          .kind = AttributeKind::yes_no,
-         .description = "whether every access to the mount point fails where the filesystem is not mounted; the default is yes "
-                        "with defaults=\"0.6\", and otherwise no",
+         .description = "whether every access to the mount point fails where the filesystem is not mounted; the default is yes",
          .since = Release::v0_6,
          .on_change = OnChange::adjust_driver},
     };

@@ -1,5 +1,5 @@
 // The attributes that let a protected application behave as on one machine.
-// None has a default value, so that the attributes of existing resources stay the same in an upgrade.
+// Their defaults depend on the resource, so config/safeguards.hpp fills them in.
 #pragma once
 
 #include "config/types.hpp"
@@ -30,7 +30,7 @@ inline Attribute fault_follows_attribute(Release since) {
             .kind = AttributeKind::choice,
             .description =
                 "what happens if the resource keeps failing after its failure has moved the group. move: the group fails over "
-                "again; restart (the default with defaults=\"0.6\"): the resource is restarted where it is",
+                "again; restart (the default): the resource is restarted where it is",
             .choices = {"move", "restart"},
             .since = since,
             .on_change = OnChange::adjust_driver};

@@ -64,8 +64,8 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .since = Release::v0_5,
                    .on_change = OnChange::skip_driver});
     own.push_back(
-        manual_stop_attribute("what the server's packaged systemd unit does. undo: nothing; hold (the default with "
-                              "defaults=\"0.6\"): it starts, stops, reloads and shows this node's server"));
+        manual_stop_attribute("what the server's packaged systemd unit does. undo: nothing; hold (the default): "
+                              "it starts, stops, reloads and shows this node's server"));
     own.push_back(hold_warning_attribute());
     return own;
 }

@@ -33,7 +33,7 @@ TypeInfo service_type() {
         trial_attribute(),
         udp_ports_attribute(),
         manual_stop_attribute("what 'systemctl stop' does on the owner. undo: the cluster starts the unit again; "
-                              "hold (the default with defaults=\"0.6\"): it stays stopped until it is started"),
+                              "hold (the default): it stays stopped until it is started"),
         hold_warning_attribute(),
         fault_follows_attribute(Release::v0_5),
     };

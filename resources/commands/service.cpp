@@ -11,7 +11,6 @@
 #include "clusterd/platform/os/unit_journal.hpp"
 #include "resources/commands/failed_change.hpp"
 #include "resources/commands/manual_stop.hpp"
-#include "resources/commands/package_reconfiguration.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_control.hpp"
@@ -509,12 +508,11 @@ private:
     }
     struct WatchHelpers {
         UnitDaemons daemons;
-        PackageReconfiguration reconfiguration;
         UnitPatience patience;
     };
     void run_watch() {
         std::unique_ptr<SystemdManager> bus;
-        WatchHelpers helpers{UnitDaemons(wake_fd_), {}, UnitPatience(resource_.name, context_.guard)};
+        WatchHelpers helpers{UnitDaemons(wake_fd_), UnitPatience(resource_.name, context_.guard)};
         std::uint64_t reloads = 0;
         std::string id;  // It is empty until the drop-ins and the unit's links have been looked at.
         while (!stopping_) {
@@ -554,7 +552,7 @@ private:
     // Returns when to look again if systemd reports no change before.
     Instant look(SystemdManager& bus, UnitState const& state, UnitWatch& watch, WatchHelpers& helpers) {
         using enum WatchStep::Verdict;
-        auto& [daemons, reconfiguration, patience] = helpers;
+        auto& [daemons, patience] = helpers;
         unsigned const which = watch.number();
         if (watch.phase() == UnitPhase::offline && !state.ended()) started_outside(bus, state, which);
         WatchStep::Verdict const verdict = follow(bus, state, watch);
@@ -565,7 +563,6 @@ private:
             (void)bus.reset_failed(unit_);
             bus.order_alone(unit_, true);
         }
-        if (reconfiguration.follow(bus, unit_, verdict == held && !policy().obeys)) return long_ago;
         // A start that directly follows a person's stop erases the evidence of that stop.
         if (verdict == has_ended && policy().obeys && has_exited_cleanly(state))
             if (auto const again = bus.state(unit_); again && (again->job || again->runs())) return long_ago;
@@ -573,7 +570,7 @@ private:
         if (std::string const gone = daemons.follow(state, verdict == runs || verdict == has_ended ? which : 0); !gone.empty())
             ended_outside(state, which, fmt::format("the unit's daemon {} has exited", gone));
         if (verdict == runs && state.runs() && has_warnings()) review_warnings(bus, state, which);
-        return std::min({daemons.next_look(), reconfiguration.next_look(), patience.next_look(),
+        return std::min({daemons.next_look(), patience.next_look(),
                          verdict == awaits_fix ? boot_now() + std::chrono::seconds(1) : forever, has_warnings() ? boot_now() + unit_warning_pace : forever});
     }
     void rest() const {  // before systemd is tried again

@@ -53,7 +53,7 @@ std::string end_of(Cluster& c, NodeIndex n) {
     Machine const& m = c.machine(n);
     if (!m.node) return "gone";
     std::string s = to_string(m.resume.role);
-    bool const web = m.running.at("web-server").truth == Truth::on, mail = m.running.at("mail-ip").truth == Truth::on;
+    bool const web = m.running.at("web-server").truth == Truth::on && !m.running.at("web-server").frozen, mail = m.running.at("mail-ip").truth == Truth::on;
     return s + (web && mail ? "+all" : web ? "+web" : mail ? "+mail" : "");
 }
 

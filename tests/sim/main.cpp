@@ -118,7 +118,15 @@ void tell_failure(Scenario const& scenario, Result const& failure, Options const
     std::printf("written to %s: once it holds, keep it in tests/traces/seeds\n", o.write_trace.c_str());
 }
 
-// Recorded runs: each has to hold as it was recorded, and also with groups that can be frozen. Exit 2: one can't be played.
+// The marker lets a node read the disk before its claim, which shifts all that follows. A run that was recorded without that read
+// therefore reaches its situation only as a pair that is not marked yet.
+clusterd::ConfigPtr without_marker(clusterd::Config const& marked) {
+    auto config = std::make_shared<clusterd::Config>(marked);
+    config->spec.has_marker = false;
+    return config;
+}
+
+// Recorded runs: each has to hold as it was recorded, and also with freezing and the last node. Exit 2: one can't be played.
 int replay(std::string const& where, std::size_t log_lines) {
     namespace fs = std::filesystem;
     std::vector<std::string> files;
@@ -132,12 +140,14 @@ int replay(std::string const& where, std::size_t log_lines) {
     for (auto const& file : files) {
         try {
             Scenario scenario = read_trace(file);
-            Result result = run(scenario, log_lines);
+            Scenario recorded = scenario;
+            if (scenario.draws != Draws::all) change_configurations(recorded, without_marker);
+            Result result = run(recorded, log_lines);
             std::printf("%s: %llu steps, %s\n", file.c_str(), static_cast<unsigned long long>(result.steps), result.failed ? "FAILED" : "holds");
             if (!result.failed && scenario.draws != Draws::all) {
                 change_configurations(scenario, [](clusterd::Config const& plain) { return with_ride_through(plain, false); });
                 result = run(scenario, log_lines);
-                if (result.failed) std::printf("%s: FAILED with groups that can be frozen\n", file.c_str());
+                if (result.failed) std::printf("%s: FAILED with freezing and the last node\n", file.c_str());
             }
             if (!result.failed) continue;
             for (auto const& line : result.log) std::printf("  %s\n", line.c_str());

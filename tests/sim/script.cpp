@@ -1,6 +1,6 @@
 #include "tests/sim/script.hpp"
 
-#include "tests/sim/scenario.hpp"
+#include "tests/sim/ride_through.hpp"
 
 #include <sstream>
 
@@ -23,9 +23,11 @@ bool is_node(std::string const& w) { return w == "A" || w == "B"; }
 NodeIndex node(std::string const& w) { return w == "A" ? NodeIndex::a : NodeIndex::b; }
 }  // namespace
 
-Script::Script() {
+Script::Script() { begin(with_ride_through(*sample_config(timing_of("default"), nullptr), false)); }
+
+void Script::begin(ConfigPtr config) {
     Setup setup;
-    setup.config = sample_config(timing_of("default"), nullptr);
+    setup.config = std::move(config);
     cluster_ = std::make_unique<Cluster>(std::move(setup));
     cluster_->on_note = [this](std::string const& line) { tell(line); };
     cluster_->logging = true;
@@ -46,10 +48,10 @@ void Script::until(std::vector<std::string> const& words) {  // until A alone [w
         Machine const& m = cluster_->machine(node(words[1]));
         if (words[2] == "idle") {
             for (auto const& [name, r] : m.running)
-                if (r.truth != Truth::off) return false;
+                if (r.truth != Truth::off && !r.frozen) return false;
             return true;
         }
-        if (words[2] == "serves") return m.running.at("web-server").truth == Truth::on;
+        if (words[2] == "serves") return m.running.at("web-server").truth == Truth::on && !m.running.at("web-server").frozen;
         return m.node && to_string(m.resume.role) == words[2];
     };
     while (!there() && cluster_->now < limit) cluster_->run_until(cluster_->now + ms);
@@ -60,6 +62,7 @@ bool Script::process(std::vector<std::string> const& w) {
     Cluster& c = *cluster_;
     NodeIndex const n = w.size() > 1 ? node(w[1]) : NodeIndex::a;
     if (w[0] == "start") c.machine(n).powered ? c.start_service(n) : c.power_on(n);
+    else if (w[0] == "no-freezing") begin(without_freezing(*c.setup.config));  // It must be the first command.
     else if (w[0] == "power-cut") c.power_cut(n);
     else if (w[0] == "kill-service") c.kill_service(n);
     else if (w[0] == "kill-worker" && w.size() > 2) c.kill_worker(n, duration_of(w[2]));

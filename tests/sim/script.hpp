@@ -15,6 +15,7 @@ public:
     Cluster& cluster() { return *cluster_; }
 
 private:
+    void begin(ConfigPtr config);
     bool process(std::vector<std::string> const& words);
     bool surroundings(std::vector<std::string> const& words);
     bool resources(std::vector<std::string> const& words);

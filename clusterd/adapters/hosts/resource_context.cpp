@@ -74,7 +74,7 @@ std::map<std::string, std::string> rules_of_units(Spec const& spec) {
     std::map<std::string, std::string> rules;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
-            if (!obeys_unit(spec, resource) || is_clone(resource)) continue;
+            if (!obeys_unit(resource) || is_clone(resource)) continue;
             UnitRules made{.keeps_restart = !resource.written.restart};
             for (FilesSpec const& files : group.files)
                 (files.validate.empty() ? made.files : made.tested_files).push_back(files.path);

@@ -91,7 +91,7 @@ bool MirrorCourse::gives_up_standby(Instant now, MirrorSight const& sight, Mirro
     bool const hangs = sight.is_standbys_fault && sight.waited >= limit;
     // Nobody can take over from a node that commits decisions, so it need not wait for DRBD's own timeout.
     bool const is_cut_off = facts.link_is_silent && sight.waited_for_any > facts.suspect / 2;
-    if (!sight.is_connected || !(is_cut_off || hangs || (sight.is_too_slow && facts.gives_up_slow_standby))) return false;
+    if (!sight.is_connected || !(is_cut_off || hangs || sight.is_too_slow)) return false;
     if (!takes_turn(last_act_, now)) return false;
     if (facts.link_is_silent) return true;  // It is gone, and not slow.
     pace_ = StandbyPace::given_up;

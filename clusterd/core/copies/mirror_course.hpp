@@ -66,7 +66,6 @@ struct MirrorFacts {
     bool users_are_killed = false;  // An emergency stop has killed every user of the mirror, and cannot finish.
     bool is_frozen = false;         // Its group is frozen on this node.
     bool is_in_maintenance = false;
-    bool gives_up_slow_standby = false;
     Duration suspect = {}, permit = {};
 };
 

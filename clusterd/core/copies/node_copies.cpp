@@ -65,8 +65,6 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.storage_is_ill = storage_.is_ill(control.group().name);
     s.storage_may_recover = storage_.may_recover(control.group().name);
     s.peer_is_blocked = is_blocked(*spec_, control.resource(), {rights.peer});
-    s.gives_up_slow_replica = spec_->defaults >= Defaults::v0_6 && s.resource.replication.mode == ReplicationMode::sync;
-    s.weighs_faults = spec_->defaults >= Defaults::v0_6;
     s.may_run = rights.may_run;
     s.may_start = rights.may_start;
     s.must_stop = round.leaving || !control.resource().possible[at(self_)];

@@ -16,7 +16,7 @@ bool replica_could_do_better(CopySituation const& s) {
 
 // The obstacle ends with the demotion, so the replica has to reach the final position as in any planned move.
 std::string obstacle_from_own_fault(CopySituation const& s) {
-    if (!s.weighs_faults || s.maintenance || s.record == nullptr || s.peer == nullptr) return {};
+    if (s.maintenance || s.record == nullptr || s.peer == nullptr) return {};
     std::string unsaved = copy_property(s.own.attributes, save_failure_key);
     if (!s.owns) return s.peer_is_primary() ? unsaved : "";
     if (s.own.role != CopyRole::primary || !replica_could_do_better(s)) return {};

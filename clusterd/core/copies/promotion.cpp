@@ -24,12 +24,12 @@ bool peer_is_ready(CopySituation const& s) {
 bool recovery_is_worth_waiting_for(CopySituation const& s, bool replays) {
     bool const peer_may_lag = s.resource.replication.mode == ReplicationMode::async || s.resource.traits.acknowledges_early;
     bool const recovers = s.own.role == CopyRole::starting && s.own.attributes.contains(copy_working_key);
-    return (recovers && peer_may_lag && s.weighs_faults) || ((recovers || replays) && !peer_is_ready(s));
+    return (recovers && peer_may_lag) || ((recovers || replays) && !peer_is_ready(s));
 }
 
 // A replica that is ready does not wait for the whole of a time limit that the user has not chosen.
 Duration time_for_server(CopySituation const& s, bool is_starting) {
-    bool const hurries = is_starting && s.weighs_faults && !s.resource.written.start && !s.resource.traits.agent_replicates &&
+    bool const hurries = is_starting && !s.resource.written.start && !s.resource.traits.agent_replicates &&
                          peer_is_ready(s) && !s.peer_is_blocked;
     return hurries ? std::min(s.resource.online_timeout, start_beside_ready_peer) : s.resource.online_timeout;
 }

@@ -27,7 +27,7 @@ bool is_expendable(CopySituation const& s) {
 
 // An old copy that is sound may be worth more than the primary's, which only an operator can judge.
 bool would_copy_damage(CopySituation const& s) {
-    if (!s.weighs_faults || !s.own.has_data || s.own.id == 0 || s.peer == nullptr || s.record == nullptr) return false;
+    if (!s.own.has_data || s.own.id == 0 || s.peer == nullptr || s.record == nullptr) return false;
     return s.peer->attributes.contains(copy_damage_key) && !CopyOrders::read(s.record->properties).replace[at(s.self)];
 }
 

@@ -34,8 +34,6 @@ struct CopySituation {
     bool storage_may_recover = false;  // See StorageHealth.
     bool peer_is_blocked = false;      // The peer could not run the resource, as with a disk that has failed.
     bool storage_is_quick = false;     // It is tested only while the replica is suspected of being slow.
-    bool gives_up_slow_replica = false;
-    bool weighs_faults = false;  // The defaults have the rules for damage, failed saves and recoveries beside a lagging replica.
 
     bool peer_is_primary() const { return peer != nullptr && peer->role == CopyRole::primary; }
     bool peer_is_marked() const { return mark != nullptr && mark->node != self; }

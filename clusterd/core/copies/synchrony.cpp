@@ -47,7 +47,7 @@ void Synchrony::judge_pace(CopySituation const& s) {
     if (pace_ == StandbyPace::given_up && pause_.lasts(s.now.mono)) return;
     if (!suspects_replica(s.resource)) pace_ = StandbyPace::normal;
     if (pace_ == StandbyPace::given_up || !cost_.is_too_high() || !s.storage_is_quick) return;
-    pace_ = s.gives_up_slow_replica ? StandbyPace::given_up : StandbyPace::slow;
+    pace_ = s.resource.replication.mode == ReplicationMode::sync ? StandbyPace::given_up : StandbyPace::slow;
     if (pace_ == StandbyPace::given_up) pause_.begin(s.now.mono);
 }
 

@@ -112,11 +112,11 @@ void Replication::on_loaded(Now now, event::DiskDecisionsLoaded const& e, Member
         return;
     }
     vetted_ = std::max(vetted_, id_of(e.newest));
-    if (stored_ && e.newest && e.newest->id > id_of(found_) && e.newest->cluster == stored_->cluster && e.newest->config->spec.defaults >= Defaults::v0_7) {
+    if (stored_ && e.newest && e.newest->id > id_of(found_) && e.newest->cluster == stored_->cluster && e.newest->config->spec.has_marker) {
         found_ = e.newest;
         found_takes_vote_ = takes_vote_of(*found_, membership.self());
     }
-    if (membership.role() == Role::seeking && stored_ && stored_->config->spec.defaults >= Defaults::v0_7) blocked_ = {};
+    if (membership.role() == Role::seeking && stored_ && stored_->config->spec.has_marker) blocked_ = {};
     if (has_lost_vote() && !membership.forced()) return;
     if (membership.role() != Role::alone || leading_ == 0 || learned_) return;
     if (e.newest && e.newest->id.term > leading_ && !membership.forced()) {  // the peer has decided since: the next cycle shows its claim, and ends this one's
@@ -137,7 +137,7 @@ void Replication::vet_disk(Now now, Membership& membership, Effects& out) {
         membership.step_down(now, ReasonCode::lost_vote_to_last_node, out);
         out.push_back(effect::EmergencyStop{text_of(reasons::lost_vote_to_last_node())});
     }
-    if (membership.role() != Role::seeking || !stored_ || stored_->config->spec.defaults < Defaults::v0_7) return;
+    if (membership.role() != Role::seeking || !stored_ || !stored_->config->spec.has_marker) return;
     bool const has_news = membership.peer_slot().newest > std::max(stored_->id, vetted_);
     if (!has_news || load_id_ != 0 || now.mono < vet_after_ || !membership.disk_usable() || membership.disk().must_read()) return;
     vet_after_ = now.mono + disk_retry;

@@ -9,7 +9,7 @@ namespace clusterd {
 
 std::vector<GroupSpec const*> freezable_groups(Spec const& spec) {
     std::vector<GroupSpec const*> groups;
-    if (spec.defaults < Defaults::v0_7 || spec.tiebreaker.kind == TiebreakerSpec::Kind::gateway) return groups;
+    if (!spec.has_marker || spec.tiebreaker.kind == TiebreakerSpec::Kind::gateway) return groups;
     // The takeover of such a group may need the stop mark, which a node with frozen groups does not write.
     if (std::ranges::any_of(spec.groups, [](GroupSpec const& group) { return waits_for_fence(group); })) return groups;
     std::size_t resources = 0;

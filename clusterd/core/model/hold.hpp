@@ -48,9 +48,8 @@ inline bool attribute_is(ResourceSpec const& resource, std::string const& name, 
 }
 
 // The unit's own settings hold, and a person's act is no fault (docs/internals/units.md).
-inline bool obeys_unit(Spec const& spec, ResourceSpec const& resource) {
-    return spec.defaults >= Defaults::v0_6 && resource.attributes.contains("unit") &&
-           !resource.attributes.at("unit").starts_with("clusterd-cron@");
+inline bool obeys_unit(ResourceSpec const& resource) {
+    return resource.attributes.contains("unit") && !resource.attributes.at("unit").starts_with("clusterd-cron@");
 }
 
 // What it finds missing or full would be so on the other node too (config/safeguards.hpp).

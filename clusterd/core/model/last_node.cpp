@@ -33,7 +33,7 @@ GroupSpec const* group_open_to(Decision const& decision, NodeIndex peer) {
 
 bool marks_bar(Decision const& decision, NodeIndex peer) {
     Spec const& spec = decision.config->spec;
-    if (spec.defaults < Defaults::v0_7 || decision.old_copies.empty() || decision.transition.in_progress()) return false;
+    if (!spec.has_marker || decision.old_copies.empty() || decision.transition.in_progress()) return false;
     auto const is_marked = [&](GroupSpec const& group) { return is_marked_outdated(group, decision, peer); };
     return group_open_to(decision, peer) == nullptr && std::ranges::any_of(spec.groups, is_marked);
 }

@@ -306,9 +306,6 @@ struct TiebreakerSpec {
     bool operator==(TiebreakerSpec const&) const = default;
 };
 
-// See config/default_sets.hpp.
-enum class Defaults : std::uint8_t { v0_5, v0_6, v0_7 };
-
 struct Spec {
     std::string cluster;
     std::uint64_t version = 1;
@@ -322,7 +319,7 @@ struct Spec {
     std::vector<FenceSpec> fences;  // those of one node are tried in this order
     std::vector<GroupSpec> groups;
     std::size_t most_on_probation = 1000;  // The list must fit into a report and onto the quorum disk. Only the simulator changes it.
-    Defaults defaults = Defaults::v0_7;
+    bool has_marker = true;  // Without it, the peer may know neither freezing nor the last node (config/defaults_marker.hpp).
     bool operator==(Spec const&) const = default;
 };
 

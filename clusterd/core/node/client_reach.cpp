@@ -64,11 +64,9 @@ void ClientReach::observe(NodeView const& node, event::ReachObserved const& roun
     Instant const now = node.now.mono;
     take(now, round);
     std::erase_if(addresses_, [&reconciler](auto const& entry) { return reconciler.group_of(entry.first) == nullptr; });
-    bool const applies = node.spec().defaults >= Defaults::v0_6;
     for (auto& [name, address] : addresses_) {
         address.suspected_since = seems_cut_off(node, name, address) ? std::min(address.suspected_since, now) : forever;
-        address.is_cut_off =
-            applies && has_lost_router(self_) && (address.is_cut_off || address.suspected_since <= now - cut_off_patience);
+        address.is_cut_off = has_lost_router(self_) && (address.is_cut_off || address.suspected_since <= now - cut_off_patience);
         reconciler.note_cut_off(node.now, name,
                                 address.is_cut_off ? text_of(reasons::node_is_cut_off(node.self_name(), node.peer_name())) : "");
     }

@@ -29,7 +29,7 @@ bool FrozenGroups::may_keep(GroupSpec const& group) const {
 }
 
 void FrozenGroups::advance(bool leaving, Effects& out) {
-    if (node_.spec().defaults < Defaults::v0_7 && listed_.empty() && !owed_stop_ && !peer_may_be_frozen_) return;
+    if (!node_.spec().has_marker && listed_.empty() && !owed_stop_ && !peer_may_be_frozen_) return;
     if (emergency_.kills_all()) {
         listed_.clear();
         owed_stop_ = {};

@@ -183,7 +183,7 @@ bool Leader::rests_on_stale_word(Plan const& result, Draft const& draft) {
     auto const leaves = [](PlannedEvent const& event) { return event.for_obstacle && event.kind == EventKind::failover; };
     auto const found = std::ranges::find_if(result.reasons, leaves);
     GroupSpec const* const group = found == result.reasons.end() ? nullptr : find_by_name(node_.spec(), found->group).group;
-    if (group == nullptr || node_.spec().defaults < Defaults::v0_7) {
+    if (group == nullptr) {
         blocked_since_ = forever;
         return false;
     }

@@ -96,7 +96,7 @@ void Node::Impl::surround() {
     a.tiebreak = tiebreak.facts(leave.requested());
     a.watched_disk = stored ? stored->watched_disk : 0;
     if (replication.has_lost_vote()) a.vetted = {};
-    else if (stored && stored->config->spec.defaults >= Defaults::v0_7) a.vetted = replication.vetted();
+    else if (stored && stored->config->spec.has_marker) a.vetted = replication.vetted();
     a.peer_may_be_frozen = frozen.peer_may_be_frozen();
     a.may_rest = allows_rests(spec(), a.timing);
     a.unfit = tiebreak.weigh_ability(networks) || (is_router_silent && yields_without_router(view, reach.has_prompt_router(peer())));

@@ -133,7 +133,6 @@ void Node::Impl::go_over(Now now, Effects& out) {
     bool const other_quorum = acting->config->spec.quorum_disk != spec().quorum_disk || acting->config->spec.witness != spec().witness;
     // The worker opens the disk again for another permit, because the disk's timeouts depend on the permit.
     bool const other_permit = acting->config->spec.timing.permit != spec().timing.permit;
-    if (acting->config->spec.defaults < spec().defaults) out.push_back(record_of(Severity::warning, EventKind::note, reasons::older_defaults_are_active()));
     config = acting->config;
     named = groups_by_name(spec());
     reconciler.configure(shared_spec(), now);

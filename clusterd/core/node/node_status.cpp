@@ -184,7 +184,7 @@ StatusFacts core_facts(Node::Impl const& n, Now now) {
     facts.has_vote = stored && stored->stores[at(n.self())] == n.start.store;
     facts.vote_returned = stored && has_one_vote(*stored) && !m.only_vote();
     if (n.replication.has_lost_vote() || (stored && takes_vote_of(*stored, n.self()))) facts.has_vote = false, facts.vote_returned = true;
-    if (DecisionPtr const& acting = n.replication.acting(); acting && m.role() == Role::alone && n.spec().defaults >= Defaults::v0_7)
+    if (DecisionPtr const& acting = n.replication.acting(); acting && m.role() == Role::alone && n.spec().has_marker)
         if (GroupSpec const* const open = group_open_to(*acting, n.peer())) facts.group_open_to_peer = open->name;
     facts.peer_has_state = m.peer_heard(now) && m.peer().newest.exists();
     facts.peer_reads_disk = m.peer_heard(now) && m.peer().disk_ok;

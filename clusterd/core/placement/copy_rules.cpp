@@ -48,7 +48,7 @@ public:
         compare_ids();
         release_kept_copy();
         entries_ = plan_copy_questions(*this);
-        if (view_.spec.defaults >= Defaults::v0_6) record_damage();
+        record_damage();
         take_owner_requests();
         if (resource_.replication.accepts_loss) accept_loss();
         return entries_;

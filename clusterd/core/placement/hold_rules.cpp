@@ -60,7 +60,7 @@ void follow_disabled_units(PlanView const& view, GroupSpec const& group, GroupDe
 
 // No node was lost during the work on that replica, so the shutdown of its own node may end the hold.
 Hold hold_of_stopped_replica(PlanView const& view) {
-    return {view.now.wall_ms, view.spec.defaults >= Defaults::v0_6 ? Hold::Phase::stopped : Hold::Phase::interrupted};
+    return {view.now.wall_ms, Hold::Phase::stopped};
 }
 
 void end_holds_for_shutdown(PlanView const& view, GroupSpec const& group, GroupDecision& next, std::vector<PlannedEvent>& events) {

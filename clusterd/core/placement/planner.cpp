@@ -529,7 +529,7 @@ private:
 
     void fail_over(GroupSpec const& g, GroupDecision& d, NodeIndex to) {
         std::string const resource = view_.reports[at(d.owner)]->failed_groups.at(g.name);
-        bool const is_way_back = view_.spec.defaults >= Defaults::v0_6 && !d.failovers.empty() && d.failovers.back().from == to &&
+        bool const is_way_back = !d.failovers.empty() && d.failovers.back().from == to &&
                                  d.failovers.back().resource == resource && view_.now.wall_ms - d.failovers.back().wall_ms < to_ms(outage_window);
         d.failovers.push_back({view_.now.wall_ms, d.owner, resource});
         d.away_by_failure = d.away_by_failure || home(g, d.owner);

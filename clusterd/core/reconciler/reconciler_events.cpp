@@ -52,7 +52,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     bool const known = l.state == ResourceState::failed || l.state == ResourceState::offline;
     if (!asked && known && (e.state == ResourceState::failed || e.state == ResourceState::offline)) return;  // one failure, told twice
     // systemd goes on restarting a unit while its dependents are being stopped.
-    if (!asked && l.state == ResourceState::failed && e.state == ResourceState::online && !l.hands_off && obeys_unit(*spec_, *l.spec)) return;
+    if (!asked && l.state == ResourceState::failed && e.state == ResourceState::online && !l.hands_off && obeys_unit(*l.spec)) return;
     if (asked && kind == ActionKind::probe && l.attempts.count_probe(e.state != ResourceState::unknown)) {
         failed(now, l, text_of(reasons::resource_state_undetermined(why)), e.restart_here, out);
         return;

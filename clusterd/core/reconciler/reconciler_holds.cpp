@@ -52,7 +52,7 @@ void Reconciler::follow_holds(Now now, Group& group, GroupDecision const& decide
     for (Local* member : group.members) {
         follow_hold(*member, decided, is_mine, is_outdated);
         // A worker that keeps waiting for its RestartSec= must not excuse the group's servers for ever.
-        bool const is_crashed_worker = obeys_unit(*spec_, *member->spec) && member->spec->health.empty() && member->action == 0 &&
+        bool const is_crashed_worker = obeys_unit(*member->spec) && member->spec->health.empty() && member->action == 0 &&
                                        member->hold.seen == Intervention::restarting && member->hold.runs_since == forever;
         is_disturbed = is_disturbed || (member->hold.disturbs_group() && member->spec->affects_group && !is_crashed_worker);
         bool const came_for_it = decided.owner == self_ && !decided.failovers.empty() && decided.failovers.back().from != self_ &&
@@ -150,7 +150,7 @@ void Reconciler::take_crash(Now now, Local& local, event::ResourceChanged const&
 
 // Clients are waiting for a stop that follows a failure.
 bool Reconciler::is_patient(Local const& local, ActionKind kind) const {
-    if (!obeys_unit(*spec_, *local.spec)) return false;
+    if (!obeys_unit(*local.spec)) return false;
     if (kind == ActionKind::start) return !local.spec->written.start;
     Group const& group = groups_[local.place];
     auto const is_in_trouble = [](Local const* member) {
@@ -200,14 +200,13 @@ bool Reconciler::restarts_without_counting(Now now, Local& local, std::string co
 void Reconciler::note_followed_fault(Now now, Local& local, std::string const& why, Effects& out) const {
     ResourceSpec const& spec = *local.spec;
     std::int64_t const since = local.fault.failover_wall_ms;
-    bool const has_new_rules = spec_->defaults >= Defaults::v0_6;
     // A path to a disk or a network is a matter of one node, which may be repaired at any time.
-    bool const stays_by_default = has_new_rules && !spec.attributes.contains("fault-follows") && !spec.traits.floating_address &&
+    bool const stays_by_default = !spec.attributes.contains("fault-follows") && !spec.traits.floating_address &&
                                   !spec.traits.uses_block_device() && !spec.traits.copied;
     if (since == 0 || local.fault.lasts() || !(stays_with_its_fault(spec) || stays_by_default)) return;
     if (now.wall_ms - since > to_ms(spec.restart.period + spec.online_timeout)) return;
     // A service that is down on both nodes goes back to where somebody may be correcting it.
-    if (has_new_rules && !local.fault.began_here && !local.fault.has_served) return;
+    if (!local.fault.began_here && !local.fault.has_served) return;
     local.fault.in_place_until = now.mono + spec.restart.period;
     out.push_back(caused_by(why, record_of(severity_of_failure(now, local, Severity::error), EventKind::restarts_used_up,
                                            reasons::fault_followed_group(why), subject(local))));

@@ -61,8 +61,7 @@ void Reconciler::on_compared(Now now, event::FilesCompared const& compared) {
 }
 
 bool Reconciler::has_outages(Local const& local) const {
-    return spec_->defaults >= Defaults::v0_6 && groups_[local.place].is_mine && local.is_needed() && !local.clone &&
-           !local.maintained;
+    return groups_[local.place].is_mine && local.is_needed() && !local.clone && !local.maintained;
 }
 
 // Other rules cover a resource that waits for a precondition, a dependency, another group or its disk.
@@ -113,7 +112,7 @@ Stay Reconciler::excuse_for_outage(Now now, Local const& local) const {
 }
 
 void Reconciler::follow_outages(Now now, Group& group, Rights const& rights, Decision const* decision, Effects& out) {
-    bool const is_decided = spec_->defaults >= Defaults::v0_6 && decision != nullptr && decision->groups.contains(group.spec->name);
+    bool const is_decided = decision != nullptr && decision->groups.contains(group.spec->name);
     GroupDecision const* const decided = is_decided ? &decision->groups.at(group.spec->name) : nullptr;
     bool const is_owner = decided != nullptr && decided->owner == self_ && decided->wanted_online;
     group.has_standby = is_owner && rights.joined && !decision->paused[at(other(self_))] &&
@@ -223,7 +222,7 @@ Severity Reconciler::severity_of_failure(Now now, Local& local, Severity usual) 
     if (usual == Severity::warning && !is_repeated_restart) local.outage.restart_announced_at = now.mono;
     bool const has_followed =
         local.fault.failover_wall_ms != 0 && now.wall_ms - local.fault.failover_wall_ms < to_ms(outage_window);
-    return spec_->defaults >= Defaults::v0_6 && (is_repeated_restart || has_followed) ? Severity::info : local.severity_of(usual);
+    return is_repeated_restart || has_followed ? Severity::info : local.severity_of(usual);
 }
 
 void Reconciler::begin_outage(Now now, Local& local, std::string const& why) {
@@ -269,7 +268,7 @@ std::optional<Duration> Reconciler::limit_after_failure(Now now, Local& local, A
     if (kind == ActionKind::stop) {
         bool const has_hung = std::exchange(outage.has_hung, false);
         bool const is_urgent = has_hung || (outage.asks_for_failover && outage.stay == Stay::no_standby);
-        if (!is_urgent || !obeys_unit(*spec_, *local.spec) || local.spec->written.stop) return std::nullopt;
+        if (!is_urgent || !obeys_unit(*local.spec) || local.spec->written.stop) return std::nullopt;
         return time_without_progress;
     }
     if (kind == ActionKind::start) outage.start_began = now.mono;
@@ -279,7 +278,7 @@ std::optional<Duration> Reconciler::limit_after_failure(Now now, Local& local, A
     // A start that is cut short helps nobody unless the group then moves, so it happens once.
     bool const could_move = has_outages(local) && groups_[local.place].has_standby && left > Duration{0} && !spares_starts(local) &&
                             excuse_for_outage(now, local) == Stay::none;
-    if (!could_move || !obeys_unit(*spec_, *local.spec) || local.spec->written.start) return std::nullopt;
+    if (!could_move || !obeys_unit(*local.spec) || local.spec->written.start) return std::nullopt;
     outage.start_limit = now.mono + std::max(left, time_without_progress) - start_limit_tolerance;
     return std::max(left, time_without_progress);
 }

@@ -13,6 +13,7 @@
 #include "clusterd/programs/worker/worker.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/node_name.hpp"
+#include "config/defaults_marker.hpp"
 #include "config/parse.hpp"
 #include "config/text/standard_text.hpp"
 #include "config/types.hpp"
@@ -69,7 +70,7 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
     };
     auto xml = read_file(options.config);
     if (!xml) return problem(xml.error());
-    bool const committed = stored && stored->config->xml == *xml;  // perhaps by a release that stored files as they were
+    bool const committed = stored && users_text(stored->config->xml) == users_text(*xml);  // perhaps by a release that stored files as they were
     ParseResult parsed;
     if (!stored || !resumes() || xml->size() < long_xml) {  // else the permit would run out meanwhile, for warnings only
         if (!committed) *xml = standard_text(*xml);
@@ -78,8 +79,9 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
             if (p.warning) warnings.push_back(reasons::config_file_warning(format(p, options.config)));
         if (!parsed.spec) return problem("the configuration is not valid:\n" + make_config(*xml, options.config, Standing::proposed).error());
     }
+    if (parsed.spec) *xml = stored_text(parsed.rewritten.empty() ? *xml : parsed.rewritten, !stored || stored->config->spec.has_marker);
     if (!stored) return std::make_shared<Config const>(Config{hash_config(*xml), *xml, std::move(*parsed.spec)});
-    if (stored->config->xml != *xml) warnings.push_back(reasons::config_file_differs(options.config));
+    if (!committed && stored->config->xml != *xml) warnings.push_back(reasons::config_file_differs(options.config));
     return stored->config;
 }
 

@@ -70,6 +70,7 @@ void Worker::step(Event const& event) {
     reach_->after_step(now.mono);
     live_links_->after_step();
     config_file_->after_step();
+    config_changes_.add_missing_marker();
     duties_.after_step(node_.config(), node_.decision());
 }
 
@@ -346,7 +347,7 @@ void Worker::create_peer_parts(WorkerStart const& start) {
     sync.known = [this](Hash const& hash) { return known_config(hash); };
     sync.parse = [this](std::string const& xml) { return config_reader_.read(xml, peer_config_name); };
     sync.parse_aside = [this](std::string xml, ConfigReader::Completion done) {
-        config_reader_.read_in_background(std::move(xml), peer_config_name, Standing::counts, std::move(done));
+        config_reader_.read_in_background(std::move(xml), peer_config_name, Standing::counts, std::nullopt, std::move(done));
     };
     sync.note = [this](Severity severity, auto const& what) { recorder_.record(severity, EventKind::sync_problem, what); };
     sync.last_gap = [this](int link) { return heartbeats_->links().last_gap(link); };

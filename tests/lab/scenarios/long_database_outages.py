@@ -25,12 +25,6 @@ class PreloadingAdapter(PostgresAdapter):
         node.run(["tee", "-a", f"{directory}/postgresql.conf"], input=f"shared_preload_libraries = '{LIBRARY}'\n")
 
 
-def pair_of(run, adapter):
-    whole = adapter.cluster_xml
-    adapter.cluster_xml = lambda quorum: whole(quorum).replace('version="1"', 'version="1" defaults="0.6"')
-    return Pair(run, adapter)
-
-
 def with_usual_restarts(adapter):
     xml = adapter.resource_xml()
     adapter.resource_xml = lambda: xml[:xml.index("<restart")] + xml[xml.rindex("</"):]
@@ -93,7 +87,7 @@ def fails(pair, statement):
 
 
 def fail_every_start(run, adapter, spoil, error):
-    with pair_of(run, with_usual_restarts(adapter)) as pair:
+    with Pair(run, with_usual_restarts(adapter)) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
 
@@ -127,7 +121,7 @@ def redis_exits_at_every_start(run):
 @scenario(daemons=False, fresh=True)
 def postgres_loses_its_wal_beside_an_outdated_replica(run):
     """The only current copy cannot start. Nothing is promoted, and the step that the status prints works."""
-    with pair_of(run, with_usual_restarts(PostgresAdapter())) as pair:
+    with Pair(run, with_usual_restarts(PostgresAdapter())) as pair:
         lost = pair.settle()
         primary = pair.other(lost)
         lost.power_cut()
@@ -152,7 +146,7 @@ def postgres_loses_its_wal_beside_an_outdated_replica(run):
 @scenario(daemons=False, fresh=True)
 def postgres_waits_for_locks(run):
     """Locks hold up all logins, and then all inserts. The headline says so, and the server is left alone."""
-    with pair_of(run, PostgresAdapter()) as pair:
+    with Pair(run, PostgresAdapter()) as pair:
         primary = pair.settle()
         with client_of(pair) as report, client_of(pair) as upkeep, client_of(pair) as steady:
             pair.writer.stop()
@@ -177,7 +171,7 @@ def postgres_waits_for_locks(run):
 @scenario(daemons=False, fresh=True)
 def mariadb_takes_no_writes(run):
     """A forgotten lock holds up all inserts, and then transactions are read-only. The headline has each reason."""
-    with pair_of(run, MariadbAdapter()) as pair:
+    with Pair(run, MariadbAdapter()) as pair:
         primary = pair.settle()
         with client_of(pair) as backup:
             execute(backup, "LOCK TABLES orders READ")
@@ -193,7 +187,7 @@ def mariadb_takes_no_writes(run):
 @scenario(daemons=False, fresh=True)
 def redis_takes_no_writes(run):
     """Full memory and a lack of replicas are in the headline. A primary that cannot save hands over, unless neither node can."""
-    with pair_of(run, RedisAdapter(append_only=())) as pair:
+    with Pair(run, RedisAdapter(append_only=())) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
 
@@ -225,7 +219,7 @@ def redis_takes_no_writes(run):
 @scenario(daemons=False, fresh=True)
 def redis_cannot_append(run):
     """The primary's append-only file takes no more writes. The replica takes over, and has every write."""
-    with pair_of(run, RedisAdapter(append_only=("alpha", "beta"))) as pair:
+    with Pair(run, RedisAdapter(append_only=("alpha", "beta"))) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
         pair.wait("a finished log", lambda: pair.ask(lambda each: each.info("persistence"))["aof_rewrite_in_progress"] == "0")
@@ -269,7 +263,7 @@ def postgres_files_are_damaged(run):
         """A new index is not in the server's memory."""
         sql(primary, "REINDEX TABLE fragile; CHECKPOINT")
         return pair.adapter.data + "/" + sql(primary, f"SELECT pg_relation_filepath('{relation}')")
-    with pair_of(run, PostgresAdapter()) as pair:
+    with Pair(run, PostgresAdapter()) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
         sql(primary, "CREATE SEQUENCE numbers START 2; CREATE TABLE fragile (n int PRIMARY KEY); INSERT INTO fragile VALUES (1)")
@@ -308,7 +302,7 @@ def mariadb_page_is_damaged(run):
     """The primary's only current copy is damaged, and keeps serving. It hands over once the replica has caught up."""
     def insert(connection):
         execute(connection, "INSERT INTO fragile VALUES (NULL)")
-    with pair_of(run, MariadbAdapter()) as pair:
+    with Pair(run, MariadbAdapter()) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
         pair.adapter.sql(primary, "USE shop; CREATE TABLE fragile (n SERIAL); INSERT INTO fragile SELECT * FROM seq_1_to_3000; "
@@ -331,7 +325,7 @@ def mariadb_page_is_damaged(run):
 @scenario(daemons=False, fresh=True)
 def postgres_socket_is_deleted(run):
     """The replica is lost after the primary's socket file was deleted. Commits succeed, so they are not called blocked."""
-    with pair_of(run, PostgresAdapter()) as pair:
+    with Pair(run, PostgresAdapter()) as pair:
         primary = pair.settle()
         primary.run(["rm", "/run/postgresql/.s.PGSQL.5432"])
         await_finding(pair, primary, "server-warning", "socket")
@@ -361,7 +355,7 @@ def postgres_copies_discarded_together(run):
     def copies():
         resources = (each for group in beta.status()["groups"] for each in group["resources"])
         return [copy for each in resources for copy in each.get("replication", {}).get("copies", ())]
-    with pair_of(run, TwoDatabases()) as pair:
+    with Pair(run, TwoDatabases()) as pair:
         alpha, beta = pair.nodes
         pair.wait("current copies", lambda: all(each["current"] for each in copies()))
         run.expect(alpha.ctl("copy", "discard", "--all", input="alpha\n").returncode == 5, "there was something to discard")

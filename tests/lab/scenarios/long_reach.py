@@ -23,7 +23,6 @@ def start(run):
     """Returns when both nodes have had two rounds of probes."""
     for node in (run.alpha, run.beta):
         shell(node, f"ip route add default via {ROUTER}")
-    run.lab.write_config(run.lab.xml.replace("<cluster ", '<cluster defaults="0.6" '))
     run.start_both()
     shown(run, {f"{ADDRESS} 80/tcp": "reached open"})
     stays(run, run.alpha, 8)

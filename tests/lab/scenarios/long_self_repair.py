@@ -61,11 +61,8 @@ def mariadb_survives_deleted_logs(run):
             heals_after(pair, lambda primary: primary.run(["sh", "-c", f"rm {DATA}/mysql/clusterd-bin.{pattern}"]))
 
 
-class WithNewDefaults(MariadbAdapter):
+class WithLongPermit(MariadbAdapter):
     permit_s = 6
-
-    def cluster_xml(self, quorum):
-        return super().cluster_xml(quorum).replace("<cluster ", '<cluster defaults="0.6" ')
 
 
 @scenario(daemons=False, fresh=True)
@@ -78,7 +75,7 @@ def stalling_replica_is_given_up(run):
         codes = [each["code"] for each in pair.status(replica)["diagnosis"]["findings"]]
         return "standby-slow" in codes and not pair.copy(replica)["current"]
 
-    with Pair(run, WithNewDefaults()) as pair:
+    with Pair(run, WithLongPermit()) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
         pair.wait("the primary to stop waiting", is_given_up, every=0)

@@ -34,7 +34,7 @@ mutant("full-filesystem-excuses-any-error", "A fault of one node keeps its group
 mutant("second-node-keeps-a-dead-group", "A group stays down on the second node, although the first may work again.",
        (RULES, "if (local.fault.lasts() && «local.fault.began_here»)", "true"))
 mutant("fault-moves-a-third-time", "A fault of both nodes keeps moving its group.",
-       ("reconciler_holds.cpp", "if (has_new_rules && «!local.fault.began_here» &&", "true"))
+       ("reconciler_holds.cpp", "if («!local.fault.began_here» &&", "true"))
 mutant("second-start-is-cut-off", "Each node cuts off a slow start.",
        (RULES, "(«outage.follows_failover» && outage.served_until == long_ago)", "false"))
 mutant("late-standby-cuts-another-start", "One node cuts off two starts of a fault.",

@@ -3,8 +3,8 @@ from rules.listing import mutant
 
 BARS, FREEZABLE, FROZEN, RIDE = "last_node.cpp", "freezing.cpp", "frozen_groups.cpp", "ride_through.cpp"
 
-mutant("last-node-with-older-defaults", "The owner takes the only vote although the pair has not adopted the defaults 0.7.",
-       (BARS, "«spec.defaults < Defaults::v0_7» ||", "false"))
+mutant("last-node-without-marker", "The owner takes the only vote although the peer may not know that rule.",
+       (BARS, "«!spec.has_marker» ||", "false"))
 mutant("last-node-beside-an-open-group", "The owner takes the only vote although the peer could take over a group.",
        (BARS, "return «group_open_to(decision, peer) == nullptr» &&", "true"))
 mutant("last-node-without-a-mark", "The owner takes the only vote although no mark bars the peer.",
@@ -24,8 +24,8 @@ mutant("mark-withdrawn-before-the-votes", "A mark is withdrawn while the owner s
 mutant("peers-vote-returns-first", "The peer gets its vote back before the third vote, although that works.",
        ("vote_list.cpp", "if («node.membership.watches_disk() && disk_may_vote_again(node)»)", "false"))
 
-mutant("freezes-with-older-defaults", "Groups are frozen although the pair has not adopted the defaults 0.7.",
-       (FREEZABLE, "«spec.defaults < Defaults::v0_7» ||", "false"))
+mutant("freezes-without-marker", "Groups are frozen although the peer may not know that rule.",
+       (FREEZABLE, "«!spec.has_marker» ||", "false"))
 mutant("freezes-with-a-gateway", "Groups are frozen although a gateway cannot prove who has run them.",
        (FREEZABLE, "«spec.tiebreaker.kind == TiebreakerSpec::Kind::gateway»", "false"))
 mutant("freezes-beside-a-fenced-group", "Frozen groups withhold the stop mark that another group's takeover needs.",

@@ -54,7 +54,6 @@ TEST(Examples, WebIsReadIntoEveryField) {
     Spec wanted;
     wanted.cluster = "shop";
     wanted.version = 1;
-    wanted.defaults = Defaults::v0_7;
     wanted.nodes[0] = {"alpha", {{"192.168.50.1", 7780}, {"10.0.0.11", 7780}}};
     wanted.nodes[1] = {"beta", {{"192.168.50.2", 7780}, {"10.0.0.12", 7780}}};
     wanted.quorum_disk = "/dev/disk/by-id/scsi-36001405a";

@@ -80,6 +80,7 @@ std::string attribute_table_text(std::vector<Attribute> const& attributes, Table
                            ? "| Attribute | Default | Allowed values | A change restarts it | Meaning |\n|---|---|---|---|---|\n"
                            : "| Attribute | Default | Allowed values | Meaning |\n|---|---|---|---|\n";
     for (Attribute const& attribute : attributes) {
+        if (attribute.description.empty()) continue;
         std::string value = attribute.required ? "required" : "";
         if (!attribute.default_value.empty()) value = fmt::format("`{}`", attribute.default_value);
         char const* const restarts = attribute.on_change == OnChange::restart ? " yes |" : " no |";

@@ -1,7 +1,6 @@
 #include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "config/attributes.hpp"
-#include "config/default_sets.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>
@@ -14,9 +13,8 @@ using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-std::string pair_with(std::string const& resources, char const* defaults = "0.6") {
-    return std::string(R"(<cluster name="c" defaults=")") + defaults +
-           R"("><node name="a"><link address="10.0.0.1"/></node><node name="b"><link address="10.0.0.2"/></node>
+std::string pair_with(std::string const& resources) {
+    return R"(<cluster name="c"><node name="a"><link address="10.0.0.1"/></node><node name="b"><link address="10.0.0.2"/></node>
               <quorum disk="/dev/q"/><group name="g"><ip-address name="ip" address="10.0.0.9/24"/>)" +
            resources + "</group></cluster>";
 }
@@ -27,8 +25,7 @@ std::string filesystem_at(std::string const& name, std::string const& mount, std
 }
 
 struct Parsed {
-    explicit Parsed(std::string const& resources, char const* defaults = "0.6")
-        : result(parse_config(pair_with(resources, defaults), "f")), spec(result.spec.value()) {}
+    explicit Parsed(std::string const& resources) : result(parse_config(pair_with(resources), "f")), spec(result.spec.value()) {}
 
     ResourceSpec const& operator[](std::string const& name) const { return *find_by_name(spec, name).resource; }
     std::string value(std::string const& name, std::string const& attribute) const {
@@ -62,13 +59,11 @@ TEST(Safeguards, ShortXmlGetsThemAll) {
     EXPECT_TRUE(parsed["share"].traits.only_delays_address);
 }
 
-TEST(Safeguards, OlderDefaultsGetNoneAndAreToldSo) {
-    Parsed const parsed(short_resources(), "0.5");
-    EXPECT_FALSE(can_be_held(parsed["s"]) || stays_with_its_fault(parsed["s"]) || is_on_group_storage(parsed["share"]));
-    EXPECT_FALSE(parsed["s"].health[0].attributes.contains("patience") || parsed["fs"].attributes.contains("seal"));
-    auto const missing = missing_safeguards(pair_with(short_resources(), "0.5"), parsed.spec);
-    EXPECT_EQ(missing.size(), 7U);
-    EXPECT_THAT(missing, Contains(testing::Field(&MissingSafeguard::resources, ElementsAre("fs", "d"))));
+TEST(Safeguards, DoNotDependOnTheAttributeDefaults) {
+    for (std::string const value : {"0.5", "0.6", "0.7"}) {
+        std::string const xml = pair_with(short_resources()).insert(std::size("<cluster"), "defaults='" + value + "' ");
+        EXPECT_EQ(parse_config(xml, "f").spec, Parsed(short_resources()).spec) << value;
+    }
 }
 
 TEST(Safeguards, WrittenValuesWin) {
@@ -114,7 +109,12 @@ TEST(Safeguards, ALineBreakSeparatesTheSettingsOfAShare) {
                                    /b/;
                                  hide dot files = no"/>)";
     EXPECT_EQ(Parsed(share).value("share", "options"), "create mask = 0660; veto files = /a/ /b/; hide dot files = no");
-    EXPECT_THAT(Parsed(share, "0.5").result.problems.at(0).message, HasSubstr("a line break does not separate"));
+
+    std::string const refused = pair_with("<file-share name='share' protocol='smb' path='/srv' options='comment = a\npath = /b'/>");
+    EXPECT_FALSE(parse_config(refused, "f").spec);
+    auto const stored = parse_config(refused, "f", Standing::counts).spec;
+    ASSERT_TRUE(stored);
+    EXPECT_EQ(find_by_name(*stored, "share").resource->attributes.at("options"), "comment = a path = /b");
 }
 
 }  // namespace

@@ -216,7 +216,7 @@ TEST(Table, DefaultsAndLimitsAreValidThemselves) {
                 EXPECT_NE(std::find(row.choices.begin(), row.choices.end(), row.default_value), row.choices.end())
                     << of << " " << row.name;
             }
-            EXPECT_FALSE(row.description.empty()) << of << " " << row.name;
+            EXPECT_EQ(row.description.empty(), row.name == "defaults") << of << " " << row.name;
             EXPECT_FALSE(row.required && !row.default_value.empty()) << of << " " << row.name;
         }
     };

@@ -10,15 +10,9 @@ namespace {
 
 using Router = event::ReachObserved::Router;
 
-ConfigPtr with_defaults(Defaults defaults) {
-    auto made = std::make_shared<Config>(*config(FailbackSpec::Kind::immediate));
-    made->spec.defaults = defaults;
-    return made;
-}
-
 // The members say what the probes find.
 struct ProbedPair : Pair {
-    explicit ProbedPair(Defaults defaults = Defaults::v0_6) : Pair(with_defaults(defaults)) {}
+    ProbedPair() : Pair(config(FailbackSpec::Kind::immediate)) {}
 
     void rounds(int count) {
         for (; count > 0; --count) {
@@ -108,15 +102,13 @@ TEST(ClientReach, OneClientRestartsTheTenSeconds) {
     }
 }
 
-TEST(ClientReach, OlderDefaultsAndAPausedStandbyKeepTheGroup) {
-    ProbedPair older(Defaults::v0_5), paused;
+TEST(ClientReach, APausedStandbyLeavesTheGroupWhereItIs) {
+    ProbedPair paused;
     ASSERT_EQ(paused.order(a, Verb::pause, "beta"), Outcome::done);
-    for (ProbedPair* const pair : {&older, &paused}) {
-        pair->rounds(3);
-        pair->break_port_of(a);
-        pair->rounds(60);
-        EXPECT_TRUE(pair->web_on(a));
-    }
+    paused.rounds(3);
+    paused.break_port_of(a);
+    paused.rounds(60);
+    EXPECT_TRUE(paused.web_on(a));
     EXPECT_THAT(paused.web_resources(a)[0].report.message, testing::HasSubstr("clients cannot reach alpha"));
 }
 

@@ -66,7 +66,7 @@ TEST(Freezing, ALostCarrierMovesTheGroupOnlyToAPeerThatAnswers) {
 
 TEST(Freezing, WhatMayNotBeFrozenIsKilled) {
     std::vector<std::function<void(Spec&)>> const changes{
-        [](Spec& spec) { spec.defaults = Defaults::v0_6; },
+        [](Spec& spec) { spec.has_marker = false; },
         [](Spec& spec) { spec.groups[0].resources[1].traits.may_freeze = false; },
         [](Spec& spec) { spec.groups[0].resources[1].traits.on_shared_disk = true; },
         [](Spec& spec) { spec.groups[0].hooks.emplace_back(); },
@@ -181,15 +181,15 @@ TEST(Freezing, AStandbyThatWasCutOffTooLetsTheOwnerWinForOnePermit) {
 }
 
 TEST(Freezing, DelaysNoTakeoverFromAnOwnerThatHasFailedAlone) {
-    auto const takeover_time = [](Defaults defaults, bool loses_power) {
-        RidingPair pair(riding_config(false, [defaults](Spec& spec) { spec.defaults = defaults; }));
+    auto const takeover_time = [](bool freezes, bool loses_power) {
+        RidingPair pair(riding_config(false, [freezes](Spec& spec) { spec.has_marker = freezes; }));
         if (loses_power) pair.c.power_cut(a);
         pair.cut_links(true);
         pair.c.disk_fails(a, true);
         return pair.time_until([&] { return pair.serves(b); });
     };
     for (bool const loses_power : {false, true})
-        EXPECT_LE(takeover_time(Defaults::v0_7, loses_power), takeover_time(Defaults::v0_6, loses_power));
+        EXPECT_LE(takeover_time(true, loses_power), takeover_time(false, loses_power));
 }
 
 }  // namespace

@@ -6,18 +6,17 @@
 namespace clusterd::sim::replicated_tests {
 namespace {
 
-ConfigPtr checked_database(Defaults defaults, ReplicationMode mode, Duration permit) {
+ConfigPtr checked_database(ReplicationMode mode, Duration permit) {
     auto config = std::make_shared<Config>(*replicated_config({.mode = mode}, false));
-    config->spec.defaults = defaults;
     config->spec.timing.permit = permit;
     config->spec.groups[0].resources[1].health.emplace_back().type = "tcp";
     return config;
 }
 
 struct BurdenedPair : ReplicatedPair {
-    explicit BurdenedPair(NodeIndex node, Defaults defaults = Defaults::v0_5, ReplicationMode mode = ReplicationMode::sync,
+    explicit BurdenedPair(NodeIndex node, ReplicationMode mode = ReplicationMode::sync,
                           Duration permit = std::chrono::seconds(1))
-        : ReplicatedPair(checked_database(defaults, mode, permit)), owner(node) {
+        : ReplicatedPair(checked_database(mode, permit)), owner(node) {
         start();
         for (NodeIndex const each : {alpha, beta}) cluster.set_storage(each, StorageFault::none);
         EXPECT_TRUE(heals());
@@ -81,7 +80,7 @@ TEST(HalfWorkingPeer, AnOwnerThatCannotStoreStaysJoined) {
 TEST(HalfWorkingPeer, TheOwnerStaysJoinedWhileTheThirdVoteCannotStore) {
     for (int round = 0; round < 4; ++round) {
         NodeIndex const owner = round % 2 == 0 ? alpha : beta;
-        BurdenedPair pair(owner, Defaults::v0_6, ReplicationMode::sync, std::chrono::seconds(8));
+        BurdenedPair pair(owner, ReplicationMode::sync, std::chrono::seconds(8));
         pair.cluster.conditions.store[at(other(owner))].stalls = 60 * second;
         pair.cluster.disk_hangs(owner, round < 2);
         pair.cluster.disk.full = round >= 2;
@@ -95,10 +94,9 @@ TEST(HalfWorkingPeer, TheOwnerStaysJoinedWhileTheThirdVoteCannotStore) {
     }
 }
 
-TEST(SlowReplica, IsGivenUpOnlyWithTheNewDefaults) {
-    EXPECT_EQ(BurdenedPair(alpha).pace_after_stalls(30), StandbyPace::slow);
-    EXPECT_EQ(BurdenedPair(alpha, Defaults::v0_6, ReplicationMode::strict).pace_after_stalls(30), StandbyPace::slow);
-    BurdenedPair pair(alpha, Defaults::v0_6);
+TEST(SlowReplica, IsGivenUpUnlessTheModeIsStrict) {
+    EXPECT_EQ(BurdenedPair(alpha, ReplicationMode::strict).pace_after_stalls(30), StandbyPace::slow);
+    BurdenedPair pair(alpha);
     for (int round = 0; round < 5; ++round) {
         EXPECT_EQ(pair.pace_after_stalls(30), StandbyPace::given_up);
         EXPECT_FALSE(pair.is_current(beta, alpha));
@@ -107,14 +105,14 @@ TEST(SlowReplica, IsGivenUpOnlyWithTheNewDefaults) {
 }
 
 TEST(SlowReplica, IsNotBlamedForALoadOnBothNodes) {
-    BurdenedPair pair(alpha, Defaults::v0_6);
+    BurdenedPair pair(alpha);
     pair.cluster.storage_latency = 400 * ms;
     EXPECT_EQ(pair.pace_after_stalls(60), StandbyPace::normal);
     EXPECT_TRUE(pair.is_current(beta, alpha));
 }
 
 TEST(SlowReplica, ChecksDoNotBlameTheApplicationWhileCommitsWait) {
-    BurdenedPair pair(alpha, Defaults::v0_5, ReplicationMode::strict);
+    BurdenedPair pair(alpha, ReplicationMode::strict);
     pair.service.slow_until = pair.cluster.now + 120 * second;
     pair.run(second);
     pair.cluster.conditions.healthy[at(alpha)] = false;

@@ -10,9 +10,8 @@ namespace {
 
 constexpr char const* server = "web-server";
 
-ConfigPtr holding_config(bool has_data, Defaults defaults) {
+ConfigPtr holding_config(bool has_data) {
     auto made = std::make_shared<Config>(*config());
-    made->spec.defaults = defaults;
     for (ResourceSpec& resource : made->spec.groups[0].resources) {
         resource.traits.shares_data = has_data && resource.name == "web-data";
         if (resource.name != server) continue;
@@ -25,8 +24,7 @@ ConfigPtr holding_config(bool has_data, Defaults defaults) {
 }
 
 struct HoldingPair : Pair {
-    explicit HoldingPair(bool has_data = true, std::uint64_t seed = 1, Defaults defaults = Defaults::v0_5)
-        : Pair(holding_config(has_data, defaults), seed) {}
+    explicit HoldingPair(bool has_data = true, std::uint64_t seed = 1) : Pair(holding_config(has_data), seed) {}
 
     void systemd_restarts() {
         for (Intervention const seen : {Intervention::exited, Intervention::restarting, Intervention::none})
@@ -139,7 +137,7 @@ TEST(Holds, AFaultThatFollowsItsGroupIsRestartedInPlace) {
 
 TEST(Holds, ADisabledUnitStaysStoppedThroughARebootOrAPowerCut) {
     for (bool const is_orderly : {true, false}) {
-        HoldingPair pair(false, 1, Defaults::v0_6);
+        HoldingPair pair(false);
         pair.c.intervene(a, server, Intervention::disabled);
         pair.run(s);
         is_orderly ? pair.c.leave(a, true) : pair.c.power_cut(a);
@@ -155,7 +153,7 @@ TEST(Holds, ADisabledUnitStaysStoppedThroughARebootOrAPowerCut) {
 }
 
 TEST(Holds, SystemdsRestartsCountOnlyIfTheServiceDoesNotServe) {
-    HoldingPair pair(true, 1, Defaults::v0_6);
+    HoldingPair pair;
     for (int crash = 0; crash < 10; ++crash) {
         pair.run(10 * s);
         pair.systemd_restarts();
@@ -170,7 +168,7 @@ TEST(Holds, SystemdsRestartsCountOnlyIfTheServiceDoesNotServe) {
 }
 
 TEST(Holds, ABadChangeKeepsItsGroupButALostNodeDoesNot) {
-    HoldingPair pair(true, 1, Defaults::v0_6);
+    HoldingPair pair;
     pair.c.intervene(a, server, Intervention::restarting);
     pair.c.intervene(a, server, Intervention::broken);
     pair.run(120 * s);

@@ -41,7 +41,7 @@ TEST(LastNode, NeedsNoThirdVote) {
 }
 
 TEST(LastNode, KeepsTodaysRuleUnlessMarksBarThePeerFromEveryGroup) {
-    EXPECT_FALSE(LastNodePair(riding_config(true, [](Spec& spec) { spec.defaults = Defaults::v0_6; })).outlasts_third_vote());
+    EXPECT_FALSE(LastNodePair(riding_config(true, [](Spec& spec) { spec.has_marker = false; })).outlasts_third_vote());
     EXPECT_FALSE(
         LastNodePair(riding_config(false, [](Spec& spec) { spec.groups[0].possible[at(b)] = false; })).outlasts_third_vote());
 

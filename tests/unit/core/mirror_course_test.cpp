@@ -186,12 +186,9 @@ TEST(MirrorCourse, ADisconnectionByHandIsMarkedAndLastsOnlyInMaintenance) {
     EXPECT_EQ(half.acts_within(1s), Acts{MirrorAct::connect});
 }
 
-TEST(MirrorCourse, ASlowStandbyIsGivenUpWithTheNewDefaultsAndRejoinsAfterATest) {
+TEST(MirrorCourse, ASlowStandbyIsGivenUpAndRejoinsAfterATest) {
     Half half;
     half.sight.is_too_slow = true;
-    EXPECT_EQ(half.acts_within(1min), Acts{});
-    EXPECT_EQ(half.course.pace(), StandbyPace::slow);
-    half.facts.gives_up_slow_standby = true;
     EXPECT_EQ(half.step().act, MirrorAct::disconnect);
     half.sight = {.is_primary = true, .has_disk = true, .has_current_disk = true, .stands_alone = true};
     half.facts.peers_mark = "new";

@@ -334,14 +334,11 @@ TEST(Outages, ARecoveryThatWorksDoesNotCount) {
     EXPECT_EQ(pair.owner(), b);
 }
 
-TEST(Outages, OlderDefaultsAndAWrittenRestartLimitKeepTheirRules) {
-    for (ConfigPtr const &config : {configured([](Spec& spec, ResourceSpec&) { spec.defaults = Defaults::v0_5; }),
-                                    configured([](Spec&, ResourceSpec& unit) { unit.written.restart = true; })}) {
-        FaultyService pair(config);
-        pair.strike(a, {.kind = Kind::never_answers});
-        pair.run(170 * s);
-        EXPECT_EQ(pair.moves(), 0);
-    }
+TEST(Outages, AWrittenRestartLimitKeepsItsRule) {
+    FaultyService pair(configured([](Spec&, ResourceSpec& unit) { unit.written.restart = true; }));
+    pair.strike(a, {.kind = Kind::never_answers});
+    pair.run(170 * s);
+    EXPECT_EQ(pair.moves(), 0);
 }
 
 TEST(Outages, TheOwnerKeepsTryingUntilTheStandbyIsAble) {

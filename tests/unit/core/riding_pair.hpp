@@ -1,4 +1,4 @@
-// A simulated pair with `defaults="0.7"`. Its group `app` has a server and an address, and runs on alpha.
+// A simulated pair whose groups can be frozen. Its group `app` has a server and an address, and runs on alpha.
 #pragma once
 
 #include "tests/hand_built_types.hpp"

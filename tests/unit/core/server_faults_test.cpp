@@ -8,15 +8,8 @@
 namespace clusterd::sim::replicated_tests {
 namespace {
 
-ConfigPtr config_with_defaults(ReplicationMode mode, Defaults defaults) {
-    auto config = std::make_shared<Config>(*replicated_config({.mode = mode}, false));
-    config->spec.defaults = defaults;
-    return config;
-}
-
 struct FaultyPair : ReplicatedPair {
-    explicit FaultyPair(ReplicationMode mode = ReplicationMode::sync, Defaults defaults = Defaults::v0_6)
-        : ReplicatedPair(config_with_defaults(mode, defaults)) {
+    explicit FaultyPair(ReplicationMode mode = ReplicationMode::sync) : ReplicatedPair(replicated_config({.mode = mode}, false)) {
         start();
         EXPECT_TRUE(run_until([this] { return is_in_sync() && is_primary(alpha); }));
         run(2 * second);
@@ -59,13 +52,11 @@ TEST(ServerFaults, DamageMovesNothingWithoutAReplicaThatHasReadThatPart) {
     EXPECT_FALSE(pair.moves_to(beta));
 }
 
-TEST(ServerFaults, StrictModeAndOlderDefaultsKeepADamagedPrimary) {
-    for (bool const is_strict : {false, true}) {
-        FaultyPair pair(is_strict ? ReplicationMode::strict : ReplicationMode::sync, is_strict ? Defaults::v0_6 : Defaults{});
-        pair.damage_alpha();
-        pair.read_on_beta("orders");
-        EXPECT_FALSE(pair.moves_to(beta));
-    }
+TEST(ServerFaults, StrictModeKeepsADamagedPrimary) {
+    FaultyPair pair(ReplicationMode::strict);
+    pair.damage_alpha();
+    pair.read_on_beta("orders");
+    EXPECT_FALSE(pair.moves_to(beta));
 }
 
 TEST(ServerFaults, TheLastCurrentCopyServesAndDoesNotOverwriteASoundOne) {
@@ -116,7 +107,7 @@ TEST(ServerFaults, APrimaryThatCannotSaveMovesOnlyToANodeThatCan) {
 }
 
 TEST(ServerFaults, AWrittenTimeLimitIsLeftToARecovery) {
-    auto config = std::make_shared<Config>(*config_with_defaults(ReplicationMode::sync, Defaults::v0_6));
+    auto config = std::make_shared<Config>(*replicated_config({.mode = ReplicationMode::sync}, false));
     config->spec.groups[0].resources[0].written.start = true;
     ReplicatedPair pair(config);
     pair.start();

@@ -10,7 +10,6 @@ namespace {
 // The address waits for two shares and a server, which all rest on web-data.
 ConfigPtr file_server_config() {
     auto made = std::make_shared<Config>(*config());
-    made->spec.defaults = Defaults::v0_6;
     std::vector<ResourceSpec>& resources = made->spec.groups[0].resources;
     resources[2].depends = {Dependency::Kind::name, "web-data", {}};
     resources[0].depends = {Dependency::Kind::all, {}, {{Dependency::Kind::name, "web-server", {}}}};

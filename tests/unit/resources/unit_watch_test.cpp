@@ -166,7 +166,7 @@ TEST(UnitWatch, OurOwnStopOfAPartNeverBecomesAHoldInThatWatch) {
     EXPECT_EQ(outcome_of(watch, {"inactive", "", StopJob::by_hand}), "held stopped");
 }
 
-TEST(UnitWatch, WithOlderDefaultsAStopIsAFailureAndARestartDoesNotExcuseOne) {
+TEST(UnitWatch, WithoutUnitRulesAStopIsAFailureAndARestartDoesNotExcuseOne) {
     UnitWatch watch = watch_in(UnitPhase::running);
     EXPECT_EQ(outcome_of(watch, {"inactive", "", StopJob::by_hand}, {}), "failure");
     watch = watch_in(UnitPhase::restarting);

@@ -239,10 +239,6 @@ REASON(command_outcome_unknown, "",
        "Check 'clusterctl status'. If the command had no effect, run the command again.")
 
 // Changing the configuration.
-REASON(older_defaults_are_active, "",
-       "the new configuration returns the pair to the defaults of an older version",
-       "The attribute 'defaults' of the element 'cluster' was removed or lowered, so the safeguards of the newer version are off.",
-       "If you did not intend that, run 'clusterctl apply --new-defaults'.")
 REASON(config_is_active, "term index",
        "the new configuration is now active (cluster state version {term}/{index})",
        "This node has switched to a new configuration.",

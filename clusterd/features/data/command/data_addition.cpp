@@ -135,7 +135,6 @@ private:
         editing::Attributes attributes{{"name", name_}, {"path", path_}, {"storage", storage}};
         if (!requested_.max_loss.empty()) attributes.emplace_back("max-loss", requested_.max_loss);
         if (!mount_options_.empty()) attributes.emplace_back("options", mount_options_);
-        if (active_.spec.defaults < Defaults::v0_6) attributes.emplace_back("seal", "yes");
         edit_ = procedures::value_or_stop(editing::with_data(xml, running_.name, attributes), exit_refused);
         users_ = with_dependents(*find_group(checked_edit(), running_.name), name_);
         users_.erase(name_);

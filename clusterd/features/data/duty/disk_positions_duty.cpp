@@ -114,7 +114,6 @@ private:
     };
 
     PositionFiles files_of(std::string const& resource) const { return {context_.paths.run_dir, resource}; }
-    bool is_binding() const { return context_.node.spec().defaults >= Defaults::v0_7; }
 
     void configure() {
         if (std::exchange(config_, context_.node.config()) == context_.node.config()) return;
@@ -135,7 +134,7 @@ private:
 
     void publish(std::string const& resource) const {
         DiskPosition position = known_.contains(resource) ? known_.at(resource) : DiskPosition();
-        position.is_binding = is_binding();
+        position.is_binding = true;
         files_of(resource).set_known(position);
     }
 
@@ -172,7 +171,7 @@ private:
             if (!disk.is_online || disk.job || !stays_here(disk)) continue;
             ++*round;
             DiskPosition known = known_[resource];
-            known.is_binding = is_binding();
+            known.is_binding = true;
             run_job(resource, disk.point, known,
                     [this, name = resource, done](DiskPosition const& written) { show_to_standby(name, written, done); });
         }
@@ -219,7 +218,7 @@ private:
                      fmt::format("On {}, {} is a copy of the disk that the other node writes to, and is out of date.", node,
                                  disk.device),
                      fmt::format("Let that name lead to the same disk on both nodes. Compare 'lsblk -o +WWN {}'.", disk.device),
-                     disk.group, resource, context_.self, is_binding()});
+                     disk.group, resource, context_.self, true});
             if (found && found->went_back)
                 findings.push_back(
                     advised({Cause::older_disk, fmt::format("{} serves an older copy of the disk of {}.", node, resource), "",

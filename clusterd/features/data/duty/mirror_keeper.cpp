@@ -114,7 +114,6 @@ MirrorFacts MirrorKeeper::facts_of(GroupSpec const& group) const {
             .users_are_killed = node.has_leftovers() && guard_stops_all,
             .is_frozen = node.is_frozen(group.name),
             .is_in_maintenance = placed.maintenance_until != 0,
-            .gives_up_slow_standby = node.spec().defaults >= Defaults::v0_6,
             .suspect = node.timing().suspect,
             .permit = node.timing().permit};
 }

@@ -23,18 +23,17 @@ constexpr Duration storage_job_pause = std::chrono::seconds(2);
 
 // Only a reservation or fencing makes it safe to leave a disk whose writes may still arrive. The watch opens the device, so it
 // must not be one that another resource removes.
-bool is_watched_shared_filesystem(Spec const& spec, GroupSpec const& group, ResourceSpec const& resource) {
+bool is_watched_shared_filesystem(GroupSpec const& group, ResourceSpec const& resource) {
     auto const makes_devices = [](ResourceSpec const& each) {
         return each.traits.mirrored || each.type == "lvm" || each.type == "luks" || each.type == "ocf";
     };
-    return spec.defaults >= Defaults::v0_6 && resource.type == "filesystem" &&
-           Attributes(resource.attributes).text("device").starts_with("/dev/") &&
+    return resource.type == "filesystem" && Attributes(resource.attributes).text("device").starts_with("/dev/") &&
            (waits_for_fence(resource) || rests_on_reservation(group, resource)) &&
            std::ranges::none_of(group.resources, makes_devices);
 }
 
-std::vector<StoragePlace> storage_places_of(Spec const& spec, GroupSpec const& group, ResourceSpec const& resource) {
-    if (is_watched_shared_filesystem(spec, group, resource)) return {{.shared_device = resource.attributes.at("device")}};
+std::vector<StoragePlace> storage_places_of(GroupSpec const& group, ResourceSpec const& resource) {
+    if (is_watched_shared_filesystem(group, resource)) return {{.shared_device = resource.attributes.at("device")}};
     if (resource.traits.copied) return {{.directory = std::string(data_copies_directory)}};
     if (resource.traits.mirrored) return {{.drbd = resource.attributes.at("drbd")}};
     if (!resource.traits.replicated || resource.traits.agent_replicates) return {};
@@ -95,8 +94,7 @@ private:
         for (GroupSpec const& group : config_->spec.groups) {
             for (ResourceSpec const& resource : group.resources) {
                 WatchedData data{&group, resource.name};
-                for (StoragePlace& place : storage_places_of(config_->spec, group, resource)) {
-                    place.must_be_quick = config_->spec.defaults >= Defaults::v0_6;
+                for (StoragePlace const& place : storage_places_of(group, resource)) {
                     data.places.push_back(static_cast<std::size_t>(std::ranges::find(places, place) - places.begin()));
                     if (data.places.back() == places.size()) places.push_back(place);
                 }

@@ -43,8 +43,7 @@ public:
         std::lock_guard const lock(mutex_);
         DiskCounters const before = std::exchange(counters_, read_disk_counters(location_.disk));
         meter_.sample(now, counters_, probe_began_);
-        if (place_.must_be_quick)
-            crawl_.sample(now, location_.disk_of_file != 0 ? read_disk_counters(location_.disk_of_file) : counters_);
+        crawl_.sample(now, location_.disk_of_file != 0 ? read_disk_counters(location_.disk_of_file) : counters_);
         if (counters_.writes >= before.writes + busy_disk_writes) test_due_ = std::min(test_due_, now + busy_test_interval);
         if (meter_.waiting_since() <= now - storage_glance_interval || counters_.complaints != before.complaints)
             test_due_ = long_ago;

@@ -6,7 +6,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "config/attributes.hpp"
-#include "config/edit/habits.hpp"
+#include "config/edit/edits.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/resource_types/data_layout.hpp"
 #include "config/text/sizes.hpp"

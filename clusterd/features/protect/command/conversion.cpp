@@ -5,7 +5,7 @@
 #include "clusterd/core/model/warm.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
-#include "config/edit/habits.hpp"
+#include "config/edit/edits.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/text/values.hpp"
 
@@ -69,14 +69,6 @@ std::string with_present_ports(std::string const& xml, applications::Facts const
         }
     }
     return editor.result();
-}
-
-std::string with_newer_habits(std::string const& xml, Spec const& spec, applications::Plan& plan) {
-    GroupSpec const* const group = find_group(spec, plan.group);
-    if (group == nullptr) return xml;
-    editing::HabitsEdit const edit = editing::with_habits(xml, *group);
-    plan.notes.insert(plan.notes.end(), edit.gains.begin(), edit.gains.end());
-    return edit.xml;
 }
 
 std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& name) {

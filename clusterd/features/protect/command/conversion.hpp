@@ -11,8 +11,6 @@ std::string without_finishing(std::string const& xml, applications::Plan& plan);
 
 // A check with patience follows its unit to another port. Adds a note for each.
 std::string with_present_ports(std::string const& xml, applications::Facts const& facts, applications::Plan& plan);
-// Gives the group's existing elements the attributes that this version writes. Adds a note for each kind.
-std::string with_newer_habits(std::string const& xml, Spec const& spec, applications::Plan& plan);
 
 // Makes the group's services start after its databases. `spec` is the parsed `xml`.
 std::string with_database_dependencies(std::string const& xml, Spec const& spec, std::string const& group);

@@ -8,7 +8,6 @@
 #include "clusterd/platform/machine/profiles.hpp"
 #include "config/edit/accounts_edit.hpp"
 #include "config/edit/files_element.hpp"
-#include "config/edit/habits.hpp"
 #include "config/parse.hpp"
 #include "config/profiles/trial_choice.hpp"
 
@@ -209,7 +208,6 @@ Result<ApplicationEdit> with_application(std::string const& xml, Plan const& pla
         if (plan.mount_options.contains(path)) attributes.emplace_back("options", plan.mount_options.at(path));
         edit.xml = value_or_stop(editing::with_data(edit.xml, plan.group, attributes)).xml;
     }
-    edit.xml = editing::with_habits(edit.xml, *find_group(spec_or_stop(edit.xml), plan.group)).xml;
     spec_or_stop(edit.xml);
     return edit;
 } catch (procedures::Stop const& stop) {

@@ -151,8 +151,6 @@ private:
         AdoptionOrder order;
         order.addition.group = plan_.group;
         order.addition.address = protection_.address;
-        if (parsed_configuration(protection_.initial_xml).spec.defaults < Defaults::v0_6)
-            order.addition.attributes.emplace_back("manual-stop", "hold");
         if (std::string const& reach = protection_.surroundings.reach; reach != reach_of_all)
             order.addition.attributes.emplace_back("reach", reach);
         order.desired = adoption_options(unit, here().name, "");

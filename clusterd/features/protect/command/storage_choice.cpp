@@ -117,7 +117,7 @@ void plan_new_mirror(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, 
     Texts following(plan.data.begin(), plan.data.end());
     for (FilesSpec const& files : plan.files) following.push_back(files.path);
     require_volume_place(pair, choice.place, choice.new_mirror_bytes, spec, following);
-    VolumeSize const chosen = default_volume_size(pair, spec, choice.place, choice.new_mirror_bytes);
+    VolumeSize const chosen = default_volume_size(pair, choice.place, choice.new_mirror_bytes);
     choice.new_mirror_bytes = chosen.bytes;
     choice.grows = chosen.ceiling != 0;
     std::string link = daemons == nullptr ? link_of_first_volume(spec) : "";

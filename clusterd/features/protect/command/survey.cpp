@@ -590,13 +590,9 @@ private:
     }
 
     void preview_configuration() {
-        std::string const& active = site_.active.xml;
-        std::string const checked =
-            spec_.defaults >= Defaults::v0_6 ? with_present_ports(active, found_.facts, found_.plan) : active;
+        std::string const checked = with_present_ports(site_.active.xml, found_.facts, found_.plan);
         auto const extended = with_address_and_files(
-            with_newer_habits(without_finishing(remembering_choices(checked, group_, requested_.without), found_.plan), spec_,
-                              found_.plan),
-            found_.plan, address_);
+            without_finishing(remembering_choices(checked, group_, requested_.without), found_.plan), found_.plan, address_);
         auto const whole =
             extended ? with_application(*extended, found_.plan, found_.address, copy_storage, {}) : extended.failure();
         if (!whole) throw data_refusal(whole.error());

@@ -53,13 +53,13 @@ void log_about_unit(std::string const& unit, std::string const& text) {
 class HoldsDuty final : public Duty {
 public:
     HoldsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {
-        for (auto const& file : unit_files::entries_of_directory(directory())) held_[file.filename()];
+        for (auto const& file : unit_files::entries_of_directory(directory())) held_.insert(file.filename());
     }
 
     void follow() override {
         DecisionPtr const decision = context_.node.decision();
         if (!decision) return;
-        std::map<std::string, std::string> held;
+        std::set<std::string> held;
         std::vector<Finding> findings;
         for (GroupSpec const& group : context_.node.spec().groups) {
             auto const placed = decision->groups.find(group.name);
@@ -103,24 +103,23 @@ private:
         return *thread_;
     }
 
-    void note_holds(GroupSpec const& group, GroupDecision const& placed, std::map<std::string, std::string>& held) const {
+    void note_holds(GroupSpec const& group, GroupDecision const& placed, std::set<std::string>& held) const {
         if (placed.holds.empty() && !placed.held_replica) return;
         bool const is_here = placed.owner == context_.self;
         for (ResourceSpec const& resource : group.resources) {
             auto const hold = placed.holds.find(resource.name);
             bool const has_hold = hold != placed.holds.end() && hold->second.keeps_stopped() &&
                                   (is_here || placed.draining_to || !resource.traits.replicated);
-            if (has_hold || (resource.traits.replicated && placed.held_replica == context_.self))
-                held[resource.name] = is_here && resource.attributes.contains("unit") ? resource.attributes.at("unit") : "";
+            if (has_hold || (resource.traits.replicated && placed.held_replica == context_.self)) held.insert(resource.name);
         }
     }
 
-    // The run directory is in memory, so this does not block the loop. packaging/package-hook reads the units' names.
-    void publish(std::map<std::string, std::string> held) {
+    // The run directory is in memory, so this does not block the loop.
+    void publish(std::set<std::string> held) {
         if (held == held_) return;
-        for (auto const& [resource, unit] : held_)
+        for (std::string const& resource : held_)
             if (!held.contains(resource)) ::unlink((directory() / resource).c_str());
-        for (auto const& [resource, unit] : held) unit_files::replace_text(directory() / resource, unit);
+        for (std::string const& resource : held) unit_files::replace_text(directory() / resource, "");
         held_ = std::move(held);
     }
 
@@ -152,7 +151,7 @@ private:
 
     DutyContext const context_;
     DutyPost& post_;
-    std::map<std::string, std::string> held_;  // Each resource with its unit, if an administrator may start that here.
+    std::set<std::string> held_;
     std::set<std::string> elsewhere_;          // The groups whose units say so in their status.
     std::unique_ptr<IoThread> thread_;
 };

@@ -1,7 +1,6 @@
 // Writes the configuration file of a plan. See plan_output.hpp.
 #include "clusterd/features/setup/command/plan_output.hpp"
 
-#include "config/default_sets.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/edit/xml_text.hpp"
@@ -106,8 +105,7 @@ std::string group_xml(Plan const& plan) {
                                         .depends = stem + "-ip",
                                         .address = plan.address.address,
                                         .port = index == 0 ? plan.port : 0,
-                                        .profile = profile,
-                                        .defaults = newest_defaults};
+                                        .profile = profile};
         if (plan.further_ports.contains(unit)) service.port = plan.further_ports.at(unit);
         if (gets_trials(unit, profile)) service.attributes.emplace_back("trial", "yes");
         if (finishes) service.attributes.emplace_back("warm", "yes");
@@ -144,8 +142,7 @@ std::string with_witness_of(Plan const& plan, std::string xml) {
 
 std::string configuration_of(Plan const& plan) {
     return "<!-- Written by 'clusterctl setup'. To change the running cluster, use 'clusterctl edit'. -->\n<cluster" +
-           xml_attribute("name", plan.cluster) + " version=\"1\"" + xml_attribute("defaults", name_of_defaults(newest_defaults)) +
-           ">\n" + nodes_xml(plan) + "\n" + quorum_xml(plan) + "\n" + timing_xml(plan.timing) + "\n" + network_xml(plan) + "\n" +
+           xml_attribute("name", plan.cluster) + " version=\"1\">\n" + nodes_xml(plan) + "\n" + quorum_xml(plan) + "\n" + timing_xml(plan.timing) + "\n" + network_xml(plan) + "\n" +
            group_xml(plan) + "</cluster>\n";
 }
 

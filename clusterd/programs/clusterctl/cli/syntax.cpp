@@ -12,6 +12,7 @@ Argument const& Argument::expected(int least, int most) const { return option_->
 Argument const& Argument::excludes(Argument const& other) const { return option_->excludes(other.option_), *this; }
 Argument const& Argument::needs(Argument const& other) const { return option_->needs(other.option_), *this; }
 Argument const& Argument::range(std::int64_t least, std::int64_t most) const { return option_->check(CLI::Range(least, most)), *this; }
+Argument const& Argument::internal() const { return option_->group(""), *this; }
 bool Argument::given() const { return option_->count() > 0; }
 
 Syntax Syntax::add_subcommand(std::string const& name, std::string const& help) const { return Syntax(*app_->add_subcommand(name, help)); }

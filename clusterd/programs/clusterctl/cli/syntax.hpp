@@ -26,6 +26,7 @@ public:
     Argument const& excludes(Argument const& other) const;
     Argument const& needs(Argument const& other) const;
     Argument const& range(std::int64_t least, std::int64_t most) const;
+    Argument const& internal() const;  // The help and the completion leave it out.
     bool given() const;  // once the line is read
 
 private:

@@ -20,7 +20,7 @@
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/diagnosis/status.hpp"
-#include "config/default_sets.hpp"
+#include "config/defaults_marker.hpp"
 #include "config/edit/command_stamp.hpp"
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
@@ -99,15 +99,6 @@ int nothing_to_do(Options const& options) {
     return exit_done;
 }
 
-// Released scripts apply files without the attribute after `setup`, so this is no refusal.
-bool warn_about_dropped_defaults(Spec const& active, CheckedFile const& file) {
-    if (file.spec.defaults == active.defaults || names_defaults(file.xml)) return false;
-    std::fflush(stdout);
-    fmt::print(stderr, "clusterctl: warning: the pair uses the defaults of version {0}, and this configuration returns it to those of {1}. "
-                       "To keep them, add defaults=\"{0}\" to <cluster>\n", name_of_defaults(active.defaults), name_of_defaults(file.spec.defaults));
-    return true;
-}
-
 [[noreturn]] void refuse_to_undo(Options const& options, std::string const& undone) {
     auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
     if (!status) throw Stop{exit_failed, status.error()};
@@ -122,14 +113,14 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     bool const is_written_by_hand = how.source == How::Source::file || how.source == How::Source::editor;
     std::string const written = is_written_by_hand ? file.xml : std::string();
     if (how.source == How::Source::command || how.source == How::Source::editor) file.xml = editing::with_stamp(file.xml, counts.xml);
-    if (hash_config(file.xml) == base && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
+    if (stored_text(file.xml, true) == stored_text(counts.xml, true) && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
     advise_renumbering(options, counts.spec, file.spec);
     bool const asks = !how.yes && user_can_answer();  // A script has agreed by calling the command.
     // Whoever names the active revision has seen it.
     std::string const undone = is_written_by_hand && !how.only_over ? warn_about_unseen_changes(options, counts.xml, written) : "";
-    if (!undone.empty() && !asks && file.spec.defaults >= Defaults::v0_6) refuse_to_undo(options, undone);
+    if (!undone.empty() && !asks) refuse_to_undo(options, undone);
     auto const share_secrets = [&] { share_credentials(options, credential_files(file.spec, file.telling), credential_files(counts.spec, counts.telling)); };
     if (!asks) share_secrets();
     std::optional<NewQuorumDisk> disk;
@@ -141,9 +132,8 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
     bool const keeps_former_address = warn_about_former_addresses(counts.spec, file.spec);
-    bool const drops_defaults = warn_about_dropped_defaults(counts.spec, file);
     bool const drops_jobs = how.source != How::Source::command && warn_about_dropped_jobs(counts.spec, file.spec);
-    bool const risky = show_preflight(options, preflight) || keeps_former_address || drops_defaults || drops_jobs;
+    bool const risky = show_preflight(options, preflight) || keeps_former_address || drops_jobs;
     if (asks && !user_agrees(!undone.empty() ? "This undoes the changes to " + undone + ". Apply it anyway?" : risky ? "Apply it anyway?" : "Apply it?")) throw Stop{exit_failed, "not applied; nothing was changed"};
     if (asks) share_secrets();
     if (disk) disk->prepare(file.xml.size());
@@ -152,11 +142,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     command.config = unread_config(std::move(file.xml));
     command.base = base;
     command.confirm_ms = to_ms(how.confirm);
-    auto const give_it = [&] {
-        int const code = give_or_stop(options, command);
-        if (code != exit_refused && !undone.empty() && !asks) report_undone_changes(options, undone);
-        return code;
-    };
+    auto const give_it = [&] { return give_or_stop(options, command); };
     if (how.around) return how.around(give_it);
     if (!disk) return give_it();
     try {
@@ -208,13 +194,6 @@ void run_editor(std::string const& path) {
         throw Stop{exit_failed, fmt::format("the editor ('{}', from VISUAL or EDITOR) failed; nothing was changed", editor)};
 }
 
-int adopt_defaults(Options const& options, How how) {
-    std::string const before = what_counts(options).xml;
-    how.edited_from = hash_config(before);
-    std::string const adopted = with_growing_mirrors(options, with_newest_defaults(before), how.yes);
-    return apply_checked(options, checked_text(adopted, "the configuration", MachineChecks::skipped), "this command", how);
-}
-
 int edit(Options const& options, How how) {
     how.source = How::Source::editor;
     std::string const before = what_counts(options).xml;
@@ -247,7 +226,6 @@ int plan_apply(Options const& options, std::string const& path) {
                                                    change_text(counts, file, node_answers(preflight), stdout_paint())).c_str());
     warn_about_own_addresses(options, file.spec);
     warn_about_former_addresses(counts.spec, file.spec);
-    warn_about_dropped_defaults(counts.spec, file);
     warn_about_dropped_jobs(counts.spec, file.spec);
     warn_about_unseen_changes(options, counts.xml, file.xml);
     if (!options.json) show_preflight(options, preflight);
@@ -293,12 +271,12 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only the parts that differ");
     apply.add_option("FILE", asked->path, "The XML file; use - for standard input");
     apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active, even if it undoes changes of commands").type_name("N");
-    apply.add_flag("--new-defaults", asked->new_defaults, "Without FILE: show what the defaults of this version would change, and adopt them");
+    apply.add_flag("--new-defaults", asked->new_defaults, "").internal();
     common(apply);
     apply.callback([&options, &chosen, asked] {
         chosen = [&options, asked] {
-            if (asked->new_defaults && (!asked->path.empty() || asked->revision)) throw Stop{exit_usage, "--new-defaults changes the active configuration, so it takes no FILE or --revision"};
-            if (asked->new_defaults) return adopt_defaults(options, asked->how());
+            if (asked->new_defaults && (!asked->path.empty() || asked->revision)) throw Stop{exit_usage, "--new-defaults takes no FILE or --revision"};
+            if (asked->new_defaults) return nothing_to_do(options);
             if (asked->path.empty() && !asked->revision) throw Stop{exit_usage, "specify a FILE or --revision N"};
             std::string const shown_as = asked->path.empty() ? fmt::format("revision {}", *asked->revision) : asked->path;
             How how = asked->how();

@@ -13,7 +13,6 @@
 #include "clusterd/core/model/hold.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
-#include "config/default_sets.hpp"
 #include "config/parse.hpp"
 #include "config/types.hpp"
 #include "config/text/standard_text.hpp"
@@ -40,7 +39,7 @@ void check_units(Spec const& spec, std::vector<Problem>& problems) {
     for (auto const& g : spec.groups)
         for (auto const& r : g.resources) {
             auto const unit = r.attributes.find("unit");
-            if (r.type != "service" || unit == r.attributes.end() || (obeys_unit(spec, r) && !is_clone(r))) continue;  // its condition holds it back
+            if (r.type != "service" || unit == r.attributes.end() || (obeys_unit(r) && !is_clone(r))) continue;  // its condition holds it back
             for (auto const& entry : std::filesystem::directory_iterator(system, none)) {
                 auto const kind = entry.path().extension();
                 if ((kind != ".wants" && kind != ".requires") || !std::filesystem::is_symlink(entry.path() / unit->second, none)) continue;
@@ -158,20 +157,14 @@ int check(std::string const& path, bool json) {
     std::size_t resources = 0;
     for (auto const& g : file.spec.groups) resources += g.resources.size();
     ThirdVote const vote = third_vote_of(file.spec);
-    std::vector<std::string> lacks;
-    for (auto const& [consequence, names] : missing_safeguards(file.xml, file.spec))
-        lacks.push_back(fmt::format("{}: {}", names.size() > 4 ? names[0] + " and " + many(names.size() - 1, "other") : listed(names), consequence));
     if (json) {
         print_json({{"valid", true}, {"path", path}, {"cluster", file.spec.cluster}, {"groups", file.spec.groups.size()}, {"resources", resources}, {"warnings", file.warnings},
-                    {"problems", JsonValue::encoded(file.problems)}, {"third_vote", third_vote_word(vote)}, {"promise", promise_of(vote)}, {"missing_safeguards", lacks}});
+                    {"problems", JsonValue::encoded(file.problems)}, {"third_vote", third_vote_word(vote)}, {"promise", promise_of(vote)}});
         return exit_done;
     }
     std::printf("%s is valid: cluster %s, %s, %s%s\n", input_name(path).c_str(), file.spec.cluster.c_str(), many(file.spec.groups.size(), "group").c_str(),
                 many(resources, "resource").c_str(), file.warnings > 0 ? (", " + many(file.warnings, "warning")).c_str() : "");
     fmt::print("Third vote: {}. {}\n", third_vote_name(vote), promise_of(vote));
-    if (lacks.empty()) return exit_done;
-    fmt::print("With the older defaults, these safeguards are missing. To get them, add defaults=\"{}\" to <cluster>.\n", name_of_defaults(newest_defaults));
-    for (auto const& lack : lacks) fmt::print("  {}\n", lack);
     return exit_done;
 }
 

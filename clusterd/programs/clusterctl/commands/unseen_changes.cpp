@@ -64,12 +64,6 @@ std::string warn_about_unseen_changes(Options const& options, std::string const&
     return undone;
 }
 
-// A daemon of an older version does not know the request.
-void report_undone_changes(Options const& options, std::string const& undone) {
-    Daemon daemon(options.socket);
-    (void)try_duty(daemon, "alerts/undone", procedures::pack(procedures::Texts{undone}));
-}
-
 bool warn_about_dropped_jobs(Spec const& active, Spec const& proposed) {
     std::set<std::string> const kept = units_among(proposed);
     bool any = false;

@@ -10,8 +10,6 @@ namespace clusterd::tool {
 
 // Says what `file` would undo, and how to get the current text. The result names the elements, and is empty if there are none.
 std::string warn_about_unseen_changes(Options const& options, std::string const& active, std::string const& file);
-// Records a warning, which the alerts pass on.
-void report_undone_changes(Options const& options, std::string const& undone);
 
 // Returns whether it has warned.
 bool warn_about_dropped_jobs(Spec const& active, Spec const& proposed);

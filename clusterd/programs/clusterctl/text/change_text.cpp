@@ -6,7 +6,6 @@
 #include "clusterd/programs/clusterctl/text/live_change_text.hpp"
 #include "clusterd/wire/json_builder.hpp"
 #include "config/attributes.hpp"
-#include "config/default_sets.hpp"
 #include "config/text/values.hpp"
 
 #include <fmt/format.h>
@@ -130,7 +129,6 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
             std::string what = differences(*old.resource, *now.resource, is);
             if (loses_its_link(*old.resource, was, is)) what += std::string(what.empty() ? "" : "; ") + "the addresses of its replication link change";
             if (old.group->name != now.group->name) what = fmt::format("group {} -> {}{}{}", old.group->name, now.group->name, what.empty() ? "" : "; ", what);
-            if (what.empty() && names == &change.adjusted && was.defaults != is.defaults) continue;  // the rows of the defaults say it
             rows.push_back({names == &change.replaced ? '*' : '~', name, std::move(what)});
         }
     if (change.other_networks) rows.push_back({'~', "network", "the public networks change"});
@@ -143,8 +141,6 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
         };
         rows.push_back({'~', "fence devices", names(was) == names(is) ? "their settings change" : fmt::format("{} -> {}", names(was), names(is))});
     }
-    if (was.defaults != is.defaults) rows.push_back({'~', "defaults", name_of_defaults(was.defaults) + " -> " + name_of_defaults(is.defaults)});
-    for (auto const& [subject, effect] : changes_by_defaults(was.defaults, is)) rows.push_back({'~', subject, effect});
     if (change.other_watchdog)
         rows.push_back({'~', "watchdog", fmt::format("{} -> {}", was.watchdog.device.empty() ? "none" : was.watchdog.device + " " + format_duration(was.watchdog.timeout),
                                                      is.watchdog.device.empty() ? "none" : is.watchdog.device + " " + format_duration(is.watchdog.timeout))});
@@ -186,7 +182,7 @@ std::string change_text(Configuration const& before, Configuration const& after,
     Spec const &was = before.spec, &is = after.spec;
     ConfigChange const change = compare(was, is);
     if (!change.fixed.empty()) return fmt::format("These settings cannot be changed while the cluster is running: {}.\n", fmt::join(change.fixed, ", "));
-    if (change.nothing() && was.defaults == is.defaults && before.telling == after.telling) return "The configurations differ only in formatting, comments or the version number.\n";
+    if (change.nothing() && before.telling == after.telling) return "The configurations differ only in formatting, comments or the version number.\n";
     auto rows = rows_of(change, was, is);
     add_telling(rows, before.telling, after.telling);
     std::size_t widest = 4;

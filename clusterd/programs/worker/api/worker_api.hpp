@@ -6,6 +6,7 @@
 #include "clusterd/programs/worker/api/status_report.hpp"
 #include "clusterd/programs/worker/configuration/config_changes.hpp"
 #include "clusterd/programs/worker/configuration/revision_keeper.hpp"
+#include "config/defaults_marker.hpp"
 
 #include <string>
 
@@ -47,10 +48,12 @@ private:
     std::vector<NodeAddress> node_addresses() override { return uses_.addresses.node_addresses(); }
     std::optional<std::string> plan(Command const& command) override { return uses_.plans.plan(command); }
     std::shared_ptr<std::string const> metrics() override { return uses_.metrics.text(); }
-    std::string config_xml() override { return uses_.node.config() ? uses_.node.config()->xml : ""; }
+    std::string config_xml() override { return uses_.node.config() ? users_text(uses_.node.config()->xml) : ""; }
     bool revisions_read() override { return uses_.revisions.revisions() != nullptr; }
     std::vector<ConfigRevision> revisions() override { return uses_.revisions.revisions()->all(); }
-    std::optional<std::string> revision_xml(std::uint64_t revision) override { return uses_.revisions.revisions()->xml(revision); }
+    std::optional<std::string> revision_xml(std::uint64_t revision) override {
+        return uses_.revisions.revisions()->xml(revision).transform(users_text);
+    }
     Readinesses readiness() override { return uses_.duties.with_findings(uses_.standby.both()); }
     void look_at_readiness() override { uses_.standby.look_on_both(); }
     QuorumVote quorum_vote() override;

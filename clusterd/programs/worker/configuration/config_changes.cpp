@@ -3,6 +3,8 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/programs/worker/configuration/data_changes.hpp"
 #include "clusterd/programs/worker/duties/duties.hpp"
+#include "clusterd/wire/config_hash.hpp"
+#include "config/defaults_marker.hpp"
 
 #include <utility>
 
@@ -11,9 +13,36 @@ namespace clusterd {
 ConfigChanges::ConfigChanges(std::string node_name, Uses uses, std::function<void(effect::CommandUpdate const&)> refused)
     : node_name_(std::move(node_name)), uses_(uses), refused_(std::move(refused)) {}
 
-void ConfigChanges::apply(Command const& command) {
+void ConfigChanges::apply(Command command) {
+    DecisionPtr const decision = uses_.node.decision();
+    ConfigPtr const active = uses_.node.config();
+    // A client has seen the text without the marker.
+    if (command.base != Hash{} && command.base == hash_config(users_text(active->xml))) command.base = active->hash;
     uses_.reader.read_in_background(command.config->xml, "the configuration", Standing::proposed,
+                                    (decision ? decision->config : active)->spec.has_marker,
                                     [this, command](Result<ConfigPtr> const& config) { parsed(command, config); });
+}
+
+// Beside version 0.7.0, the marker would also change the peer's resources. A rollback could take it away again.
+void ConfigChanges::add_missing_marker() {
+    DecisionPtr const decision = uses_.node.decision();
+    if (!decision || decision->config->spec.has_marker || decision->unconfirmed.until_wall_ms != 0) return;
+    Now const now = uses_.loop.now();
+    bool const leads_pair = leader_of(decision->id.term) == uses_.self && uses_.node.resume_state().role == Role::joined;
+    if (!leads_pair || !uses_.node.may_start() || !uses_.versions.peer_has_one_behaviour() || now.mono < next_marking_) return;
+    next_marking_ = now.mono + std::chrono::seconds(10);
+    Command command;
+    command.id = "marker-" + node_name_ + "-" + std::to_string(now.wall_ms);
+    command.verb = Verb::apply;
+    command.user = "clusterd";
+    command.reason = "both nodes are upgraded";
+    command.base = decision->config->hash;
+    uses_.reader.read_in_background(decision->config->xml, "the configuration", Standing::counts, true,
+                                    [this, command](Result<ConfigPtr> const& config) mutable {
+                                        if (!config) return;
+                                        command.config = *config;
+                                        uses_.queue.dispatch(event::CommandGiven{std::move(command)});
+                                    });
 }
 
 void ConfigChanges::parsed(Command command, Result<ConfigPtr> const& config) {

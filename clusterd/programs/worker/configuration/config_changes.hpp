@@ -30,7 +30,9 @@ public:
     ConfigChanges(std::string node_name, Uses uses, std::function<void(effect::CommandUpdate const&)> refused);
 
     // The command's configuration has only its XML. It is parsed and checked first.
-    void apply(Command const& command);
+    void apply(Command command);
+    // Gives an older pair's configuration the marker of config/defaults_marker.hpp, once both nodes are upgraded and joined.
+    void add_missing_marker();
     void roll_back(effect::RevertConfiguration const& rollback);
 
 private:
@@ -42,6 +44,7 @@ private:
     std::string node_name_;
     Uses uses_;
     std::function<void(effect::CommandUpdate const&)> refused_;
+    Instant next_marking_ = long_ago;
     bool prepares_rollback_ = false;
     Hash failed_rollback_{};  // The configuration for which a failed rollback has been recorded.
 };

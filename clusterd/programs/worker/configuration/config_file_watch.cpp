@@ -6,6 +6,7 @@
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/programs/worker/configuration/revision_keeper.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/defaults_marker.hpp"
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
 #include "config/text/standard_text.hpp"
@@ -26,7 +27,8 @@ void examine_config_text(std::string const& path, std::string const& bytes, Conf
     std::string const text = standard_text(bytes);
     ParseResult const parsed = parse_config(text, path);
     file.hashes = {hash_config(bytes), hash_config(text)};
-    if (!parsed.rewritten.empty()) file.hashes.push_back(hash_config(parsed.rewritten));
+    for (bool const has_marker : {false, true})
+        if (parsed.spec) file.hashes.push_back(hash_config(stored_text(parsed.rewritten.empty() ? text : parsed.rewritten, has_marker)));
     for (auto const& problem : parsed.problems) {
         if (problem.warning) file.advice.push_back(format(problem, path));
         if (problem.warning || !file.error.empty()) continue;
@@ -143,7 +145,7 @@ void ConfigFileWatch::check() {
     after_step();
     thread_.run([this, back = thread_.back(), path = path_, known = state_, update, patience] {
         as_any_thread();
-        bool const failed = update && !update_config_file(path, *known, update->xml);
+        bool const failed = update && !update_config_file(path, *known, users_text(update->xml));
         auto changed = read_config_file_state(path, known);
         while (!changed && patience.wait_for(config_file_interval) == std::future_status::timeout)
             changed = read_config_file_state(path, known);

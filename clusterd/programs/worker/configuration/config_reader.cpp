@@ -1,10 +1,12 @@
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
 
 #include "clusterd/wire/config_hash.hpp"
+#include "config/defaults_marker.hpp"
 
 namespace clusterd {
 
-Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Standing standing, Telling* telling) {
+Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Standing standing, Telling* telling,
+                              std::optional<bool> marker) {
     ParseResult parsed = parse_config(xml, file_name, standing);
     if (!parsed.spec) {
         std::string errors;
@@ -12,12 +14,15 @@ Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Sta
             if (!problem.warning) errors += (errors.empty() ? "" : "\n") + format(problem, file_name);
         return Error{errors};
     }
-    // An older peer can read the rewritten form.
-    if (standing == Standing::proposed && !parsed.rewritten.empty()) xml = std::move(parsed.rewritten);
+    if (marker) {
+        xml = stored_text(parsed.rewritten.empty() ? std::move(xml) : std::move(parsed.rewritten), *marker);
+        if (xml.size() > config_max_bytes) return Error{file_name + " is too large: a configuration may have at most 4 MiB"};
+    }
     auto config = std::make_shared<Config>();
     config->hash = hash_config(xml);
     config->xml = std::move(xml);
     config->spec = std::move(*parsed.spec);
+    config->spec.has_marker = marker.value_or(parsed.has_marker);
     if (telling != nullptr) *telling = std::move(parsed.telling);
     return ConfigPtr(std::move(config));
 }
@@ -39,13 +44,14 @@ Result<ConfigPtr> ConfigReader::read(std::string const& xml, std::string const& 
     return config;
 }
 
-void ConfigReader::read_in_background(std::string xml, std::string file_name, Standing standing, Completion done) {
+void ConfigReader::read_in_background(std::string xml, std::string file_name, Standing standing,
+                                      std::optional<bool> marker, Completion done) {
     if (!thread_) thread_ = std::make_unique<IoThread>("read", loop_);
-    thread_->run([this, back = thread_->back(), xml = std::move(xml), file_name = std::move(file_name), standing,
+    thread_->run([this, back = thread_->back(), xml = std::move(xml), file_name = std::move(file_name), standing, marker,
                   done = std::move(done)]() mutable {
         as_any_thread();
         Telling telling;
-        auto config = make_config(std::move(xml), file_name, standing, &telling);
+        auto config = make_config(std::move(xml), file_name, standing, &telling, marker);
         back->post([this, done = std::move(done), config = std::move(config), telling = std::move(telling)]() mutable {
             if (config) remember((*config)->hash, std::move(telling));
             done(config);

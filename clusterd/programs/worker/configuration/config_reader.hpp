@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,7 +18,9 @@
 namespace clusterd {
 
 // Fails if the XML has errors. `telling` receives the settings for metrics and alerts. It may be called on any thread.
-Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Standing standing, Telling* telling = nullptr);
+// A text that is about to be stored has `marker`, which says whether it gets one (config/defaults_marker.hpp).
+Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Standing standing, Telling* telling = nullptr,
+                              std::optional<bool> marker = std::nullopt);
 
 class ConfigReader {
 public:
@@ -28,7 +31,7 @@ public:
 
     Result<ConfigPtr> read(std::string const& xml, std::string const& file_name);
     // `done` is called later, on the loop's thread.
-    void read_in_background(std::string xml, std::string file_name, Standing standing, Completion done);
+    void read_in_background(std::string xml, std::string file_name, Standing standing, std::optional<bool> marker, Completion done);
     Telling monitoring_of(Config const& config) const;
 
 private:

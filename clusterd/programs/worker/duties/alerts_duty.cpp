@@ -47,28 +47,15 @@ public:
     }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
-        if (verb == "undone") return api::Access::all;
         return verb == "test" ? std::optional(api::Access::operate) : std::nullopt;
     }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
-        if (request.verb == "undone") return reply(record_undone_changes(request));
         if (request.verb != "test") return Duty::answer(request, reply);
         context_.recorder.test_alerts(request.user, [reply](AlertTest const& result) { reply(alert_test_json(result)); });
     }
 
 private:
-    // `clusterctl apply` has applied a file although it undoes the changes to these elements.
-    Result<std::string> record_undone_changes(DutyRequest const& request) try {
-        context_.recorder.record(Severity::warning, EventKind::note,
-                                 "A file that " + request.user + " has applied undoes the changes of commands to " +
-                                     listed(procedures::unpack<procedures::Texts>(request.body)) +
-                                     ". 'clusterctl show config --history' lists the earlier revisions.");
-        return std::string("{}");
-    } catch (procedures::Stop const& stop) {
-        return Error{stop.message};
-    }
-
     Duration review_period() const {
         Duration period = problem_review_period;
         for (GroupSpec const& group : context_.node.spec().groups)

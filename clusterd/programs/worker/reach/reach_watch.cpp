@@ -34,7 +34,7 @@ void ReachWatch::take_peer_round(std::string_view json) {
 }
 
 bool ReachWatch::watches_addresses() const {
-    return uses_.node.spec().defaults >= Defaults::v0_6 && !uses_.floating.empty();
+    return !uses_.floating.empty();
 }
 
 void ReachWatch::hurry() {

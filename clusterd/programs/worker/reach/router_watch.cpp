@@ -16,8 +16,7 @@ constexpr Duration router_answer_lifetime = std::chrono::seconds(130);  // Two o
 }  // namespace
 
 bool RouterWatch::decides_who_goes_first() const {
-    Spec const& spec = node_.spec();
-    return spec.quorum_disk && (!is_witness(*spec.quorum_disk) || spec.defaults >= Defaults::v0_6);
+    return node_.spec().quorum_disk.has_value();
 }
 
 void RouterWatch::note_joined() {

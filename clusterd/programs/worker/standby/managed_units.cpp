@@ -21,8 +21,8 @@
 namespace clusterd {
 namespace {
 
-bool has_unit_condition(Spec const& spec, ResourceSpec const& resource) {
-    return descriptor_of(resource).names_unit && (!is_warm(resource) || (obeys_unit(spec, resource) && !is_clone(resource)));
+bool has_unit_condition(ResourceSpec const& resource) {
+    return descriptor_of(resource).names_unit && (!is_warm(resource) || (obeys_unit(resource) && !is_clone(resource)));
 }
 
 std::vector<std::filesystem::path> installed_unit_conditions() {
@@ -92,7 +92,7 @@ void ManagedUnits::update_drop_ins() {
     std::set<std::string> titles;
     for (GroupSpec const& group : config_->spec.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (has_unit_condition(config_->spec, resource))
+            if (has_unit_condition(resource))
                 titles.insert(unit_files::drop_in_title(resource.name, resource.attributes.at("unit")));
             else if (resource.traits.replicated)
                 titles.insert(unit_files::drop_in_title(resource.name, server_instance(resource)));
@@ -120,9 +120,9 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
         };
         for (ResourceSpec const& resource : group->resources) {
             // A package's script would start an enabled unit, perhaps without its data.
-            if (obeys_unit(config_->spec, resource) && std::ranges::any_of(with_dependencies(*group, resource.name), is_offline))
+            if (obeys_unit(resource) && std::ranges::any_of(with_dependencies(*group, resource.name), is_offline))
                 continue;
-            if (has_unit_condition(config_->spec, resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
+            if (has_unit_condition(resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
         }
     }
     return names;

@@ -178,7 +178,7 @@ void add_differences(Readinesses& both, Spec const& spec, Decision const& decisi
         Readiness& standby = each.standby == both.own->node ? *both.own : *both.peer;
         auto& list = each.breaks_takeover ? standby.lacks : standby.remarks;
         list.emplace_back(describe_difference(each)).resource = each.resource;
-        if (each.here.kind == Setting::filesystem && spec.defaults >= Defaults::v0_6) list.back().definite = true;
+        if (each.here.kind == Setting::filesystem) list.back().definite = true;
     }
 }
 

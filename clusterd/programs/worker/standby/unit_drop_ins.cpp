@@ -135,9 +135,9 @@ std::string activation_delay_lines(ResourceSpec const& resource) {
     return fmt::format("[Unit]\nWants={0}\nAfter={0}\n", "clusterd-activation-delay@" + resource.name + ".service");
 }
 
-std::string timeout_lines(SystemdQueries& systemd, Spec const& spec, ResourceSpec const& resource, std::string const& unit) {
+std::string timeout_lines(SystemdQueries& systemd, ResourceSpec const& resource, std::string const& unit) {
     ResourceSpec const defaults;
-    bool const obeys = obeys_unit(spec, resource) && !attribute_is(resource, "runs", "both");  // Its driver raises the defaults.
+    bool const obeys = obeys_unit(resource) && !attribute_is(resource, "runs", "both");  // Its driver raises the defaults.
     std::string lines;
     if (!obeys || resource.written.start)
         lines += timeout_line(systemd, unit, "Start", resource.online_timeout,
@@ -158,7 +158,7 @@ std::map<std::string, std::string> wanted_runtime_drop_ins(SystemdQueries& syste
             if (!descriptor_of(resource).names_unit) continue;
             std::string const& unit = resource.attributes.at("unit");
             if (!unit.ends_with(".service")) continue;
-            std::string lines = timeout_lines(systemd, spec, resource, unit);
+            std::string lines = timeout_lines(systemd, resource, unit);
             if (activated.contains(unit)) lines += activation_delay_lines(resource);
             if (!lines.empty()) texts[unit + ".d"] = std::string(runtime_drop_in_title) + "[Service]\n" + lines;
         }

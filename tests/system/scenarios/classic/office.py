@@ -200,12 +200,12 @@ def test_console(pair):
     drive("office", Calls(pair))
 
 
-def pair_on_one_disk(pair, filesystem, defaults):
+def pair_on_one_disk(pair, filesystem):
     image = pair.add_disk("/dev/disk/by-id/scsi-data", "300M", filesystem)
     pair.install_and_boot()
     for node in pair.both:
         node.sh("mkdir /srv/x")
-    head = re.sub(r' <link address="192[^>]*>|<group.*', "", classic_pair.quick_xml(), flags=re.S).replace('"0.7"', f'"{defaults}"')
+    head = re.sub(r' <link address="192[^>]*>|<group.*', "", classic_pair.quick_xml(), flags=re.S)
     pair.start(head + '<group name="notes" preferred="alpha"><filesystem name="data" device="/dev/disk/by-id/scsi-data" '
                       f'mount="/srv/x" type="{filesystem}" protection="permit"/></group></cluster>', "office")
     pair.await_online("notes", on=pair.alpha)
@@ -220,11 +220,11 @@ def cut_power(pair, node):
     await_all_well(pair)
 
 
-@pytest.mark.parametrize(("filesystem", "defaults"), [("ext4", "0.7"), ("xfs", "0.7"), ("ext4", "0.6")])
+@pytest.mark.parametrize("filesystem", ["ext4", "xfs"])
 @pytest.mark.pair(stage="off", short_timers=True, available=())
-def test_older_copy(pair, filesystem, defaults):
+def test_older_copy(pair, filesystem):
     alpha, beta = pair.both
-    image = pair_on_one_disk(pair, filesystem, defaults)
+    image = pair_on_one_disk(pair, filesystem)
     announce("A restore of the files and a power cut block nothing")
     alpha.sh("echo old >/srv/x/word; tar -cf backup.tar -C /srv/x .")
     alpha.clusterctl("check-standby")
@@ -240,16 +240,11 @@ def test_older_copy(pair, filesystem, defaults):
     beta.devices["/dev/disk/by-id/scsi-data"] = pair.loops.enter_context(contextlib.closing(Loop(image + ".old"))).device
     beta.boot()
     wait_for("the difference", lambda: "is a copy of" in " ".join(alpha.clusterctl("check-standby", code=None).split()), 60, 1)
-    if defaults == "0.7":
-        assert "out of date" in " ".join(alpha.clusterctl("move notes", code=5).split())
-        with pair.expecting("takeover", "restarted"):
-            alpha.power_cut()
-            assert "--accept-older" in wait_for("the refusal", lambda: findings(beta, "resource-waiting"), 60, 0.5)[0]["message"]
-            beta.sh("! cat /srv/x/word")
-            beta.clusterctl("repair data --accept-older --yes")
-            pair.await_online("notes", on=beta)
-    else:
-        assert "out of date" in " ".join(alpha.clusterctl("move notes").split())
-        wait_for("the warning", lambda: findings(beta, "older-disk"), 30, 0.5)
+    assert "out of date" in " ".join(alpha.clusterctl("move notes", code=5).split())
+    with pair.expecting("takeover", "restarted"):
+        alpha.power_cut()
+        assert "--accept-older" in wait_for("the refusal", lambda: findings(beta, "resource-waiting"), 60, 0.5)[0]["message"]
+        beta.sh("! cat /srv/x/word")
         beta.clusterctl("repair data --accept-older --yes")
+        pair.await_online("notes", on=beta)
     assert beta.sh("cat /srv/x/word") == "old\n" and not findings(beta, "older-disk")

@@ -196,13 +196,6 @@ def test_git_and_the_way_out(pair):
     assert "will run on neither node: extra.timer" in said
     assert not is_refused(owner, "clusterctl apply --yes git.xml")
     assert not is_refused(owner, "sed -i 's/every=\"3s\"/every=\"2s\"/' git.xml; clusterctl apply --yes git.xml")
-
-    announce("A file with the older defaults is applied, with an alert")
-    owner.clusterctl("add service extra.timer --group jobs --yes")
-    take_alerts(pair)
-    assert not is_refused(owner, "sed 's/ defaults=\"0.7\"//' git.xml | clusterctl apply --yes -")
-    wait_for("the alert", lambda: "undoes the changes of commands to the group jobs" in owner.sh("cat alerts"), 30, 0.5)
-    owner.clusterctl("apply --yes /root/git.xml")
     pair.await_online("notes", on=owner)
     settle(owner)
 

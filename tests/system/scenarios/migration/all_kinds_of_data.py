@@ -48,9 +48,32 @@ class ReleasedPair(Site):
         self.audit(node)
 
 
-def install(node, package):
-    shutil.copy(package, node.shared / "clusterd.deb")
+def servers_on(node):
+    return node.sh(f"systemctl show --value -p MainPID {' '.join(GROUPS)}; head -qn 1 /var/lib/postgresql/*/main/postmaster.pid")
+
+
+def upgrade(site, node):
+    """The node owns every group, so the upgrade in place could restart any of them."""
+    announce(f"The upgrade of {node.name}")
+    site.move_all_to(node)
+    version, servers = node.sh("clusterd --version"), servers_on(node)
+    shutil.copy(site.pair.package, node.shared / "clusterd.deb")
     node.sh("dpkg --install /host/clusterd.deb; sync")
+    await_redundancy(site, 300)
+    site.audit(node)
+    assert node.sh("clusterd --version") != version and servers_on(node) == servers
+    settle(node)
+    node.systemctl("restart", "clusterd", timeout=300)
+
+
+def cut_power(site, owner):
+    site.move_all_to(owner)
+    await_redundancy(site, 300)
+    settle(owner)
+    announce(f"A power cut of {owner.name}")
+    owner.power_cut()
+    site.audit(site.pair.other(owner))
+    site.pair.boot(owner)
 
 
 @pytest.mark.load(1)
@@ -62,17 +85,8 @@ def test_upgrade_and_power_cut(older, pair):
         shutil.copy(package_of(older), node.root + "/root/clusterd.deb")
     pair.install_and_boot()
     site = ReleasedPair(pair)
-    for standby in (beta, alpha):
-        announce(f"The upgrade of {standby.name}")
-        version = standby.sh("clusterd --version")
-        install(standby, pair.package)
-        assert standby.sh("clusterd --version") != version
-        standby.systemctl("restart", "clusterd", timeout=300)
-        site.move_all_to(standby)
-    await_redundancy(site, 300)
-    settle(alpha)
-    announce("A power cut")
-    alpha.power_cut()
-    site.audit(beta)
-    pair.boot(alpha)
-    site.move_all_to(alpha)
+    upgrade(site, alpha)
+    cut_power(site, alpha)
+    upgrade(site, beta)
+    cut_power(site, beta)
+    site.move_all_to(beta)

@@ -31,7 +31,7 @@ CLUSTER = cluster_with(f"""
               every="10s" timeout="5s" patience="30s"/>
     </service>
   </group>
-""").replace('version="1"', 'version="1" defaults="0.7"')
+""")
 SERVERS = ("cups", "smbd", "nginx", "apache2")
 # The tests' machine has only Apache's program.
 APACHE = """LoadModule mpm_event_module /usr/lib/apache2/modules/mod_mpm_event.so

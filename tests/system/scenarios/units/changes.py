@@ -10,8 +10,7 @@ from tools import wait_for
 
 from scenarios.update.migrations import protected
 from scenarios.units.notes import Notes, NotesOnMariaDb, publish
-from .catalogue import AGEING, with_servers
-from .own_settings import on_each_release
+from .catalogue import with_servers
 from .servers import DOVECOT, POSTFIX
 
 pytestmark = pytest.mark.pair(stage="paired", short_timers=True)
@@ -42,25 +41,6 @@ def test_other_ports(pair):
     settle(alpha)
     alpha.clusterctl("move postfix beta")
     assert dataclasses.replace(POSTFIX, port=2525).answers_at(ADDRESS)
-
-
-@on_each_release
-@pytest.mark.pair(on_alpha=("postfix",))
-def test_upgrade_with_older_defaults(pair, release):
-    alpha = pair.alpha
-    alpha.sh("""clusterctl show config | sed 's/ defaults="[^"]*"//' | clusterctl apply - --yes""")
-    protect_servers(pair, POSTFIX)
-    assert alpha.sh("systemctl is-enabled postfix || true") == "disabled\n", release
-    for command in ("apt-get -y upgrade", "clusterctl update --package postfix --reboot never --yes"):
-        for node in pair.both:
-            node.sh("apt-get -qq update; " + AGEING.format("postfix"))
-        alpha.sh(command, timeout=600)
-        wait_for("the mail server", lambda: POSTFIX.answers_at(ADDRESS))
-        alpha.systemctl("reload", "postfix")
-        pair.beta.sh("apt-get -y upgrade")
-        await_all_well(pair)
-    alpha.clusterctl("apply --new-defaults")
-    wait_for("enabled units", lambda: all(node.systemctl("is-enabled", "postfix") for node in pair.both))
 
 
 @pytest.mark.pair(**options_for(Notes))

@@ -2,7 +2,6 @@
 import pytest
 
 from harness.output import say
-from harness.page_player import CONFIRMATIONS, Block, type_block
 from harness.protect_steps import findings, settle
 from scenarios.kernels.mirror_life import size_of
 from scenarios.kernels.steps import SPARE, app, await_mirror, await_owner, await_status, start, succeeds, with_kernels
@@ -124,7 +123,6 @@ def test_interruptions(pair, storage):
         node.at_boot = AT_BOOT["group"]
     alpha.sh(f"mkdir {NOTES}")
     start(pair, app(), 8)
-    alpha.clusterctl("apply --new-defaults")
     alpha.clusterctl(f"add data {NOTES} --group app --storage {storage} --size 64M --name notes")
     await_mirror(pair)
     data.fill(alpha, 35)
@@ -163,9 +161,8 @@ def test_released_mirror(pair, archive, tmp_path):
     await_mirror(pair)
     pair.alpha.clusterctl("online app")
     pair.alpha.sh(f"fallocate -l 40M {NOTES}/large")
-    command = Block("", "# on alpha\nclusterctl apply --new-defaults\n")
-    screen = type_block(pair.alpha, command, {"shrink again.*: $": "yes"} | CONFIRMATIONS)
-    assert "May it grow" in screen
+    assert pair.alpha.clusterctl("grow notes --as-needed 50") == "", "a stored mirror does not grow unasked"
+    pair.alpha.sh("""clusterctl show config | sed 's/<mirror /&grow="yes" /' | clusterctl apply - --yes""")
     await_size(pair.alpha, 100)
     pair.alpha.clusterctl("move app beta")
     assert pair.beta.sh(f"cat {NOTES}/word") == "kept\n"

@@ -185,8 +185,7 @@ private:
         // ext4 would zero its inode tables in the background, and thereby punch holes into the files.
         if (record_.file_bytes) addition.attributes.emplace_back("options", "noinit_itable");
         if (requested_.quota) addition.attributes.emplace_back("quota", "yes");
-        if (record_.can_be_enlarged() && survey_.active.spec.defaults >= Defaults::v0_6)
-            addition.disk = {{"grow", requested_.grows ? "yes" : "no"}};
+        if (record_.can_be_enlarged()) addition.disk = {{"grow", requested_.grows ? "yes" : "no"}};
         addition.drbd = record_.name;
         addition.preferred = survey_.name(self_);
         auto edit = editing::with_addition(survey_.active.xml, survey_.active.spec, addition);

@@ -85,9 +85,9 @@ std::int64_t volume_size_for(std::int64_t data_bytes, std::int64_t entries) {
     return rounded_up(std::max(2 * std::max(data_bytes, entries * bytes_per_inode) + gibibyte / 4, gibibyte), gibibyte);
 }
 
-VolumeSize default_volume_size(procedures::MachinePair& pair, Spec const& spec, std::string const& place, std::int64_t needed) {
+VolumeSize default_volume_size(procedures::MachinePair& pair, std::string const& place, std::int64_t needed) {
     procedures::MeasureMirrorRoom const question{trial_in(place, needed).record};
-    if (spec.defaults < Defaults::v0_6 || !question.record.can_be_enlarged()) return {needed};
+    if (!question.record.can_be_enlarged()) return {needed};
     MirrorRoom const room = common_room(pair.nodes[0]->perform(question), pair.nodes[1]->perform(question));
     return {first_volume_size(needed, room, question.record.file_bytes.has_value()), std::max(needed, room.ceiling)};
 }

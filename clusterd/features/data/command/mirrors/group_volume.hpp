@@ -27,7 +27,7 @@ struct VolumeSize {
     std::int64_t ceiling = 0;  // It is 0 unless the volume grows by itself.
 };
 // For a user who has given no size. require_volume_place() has accepted what the data has `needed`.
-VolumeSize default_volume_size(procedures::MachinePair& pair, Spec const& spec, std::string const& place, std::int64_t needed);
+VolumeSize default_volume_size(procedures::MachinePair& pair, std::string const& place, std::int64_t needed);
 // A sentence, or an empty text.
 std::string ceiling_text(std::int64_t ceiling);
 

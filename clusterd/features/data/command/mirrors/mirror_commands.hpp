@@ -10,9 +10,6 @@ void add_mirror_restore(Syntax const& mirror, Options const& options, Chosen& ch
 void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& chosen);  // mirror release
 void add_grow(Syntax const& app, Options const& options, Chosen& chosen);
 
-// Gives the attribute `grow` to each <mirror> that could grow and lacks it. It asks the user, unless `yes` is set.
-std::string with_growing_mirrors(Options const& options, std::string const& xml, bool yes);
-
 // `copy verify`. It returns false unless the name is that of a mirror, or of a filesystem or directory on one.
 bool verify_mirror(Options const& options, std::string const& name);
 

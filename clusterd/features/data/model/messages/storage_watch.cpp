@@ -5,7 +5,7 @@
 namespace clusterd {
 
 BOOST_DESCRIBE_ENUM(StorageFault, none, full, stalled, failed)
-BOOST_DESCRIBE_STRUCT(StoragePlace, (), (directory, postgres_cluster, drbd, folder, must_be_quick, shared_device))
+BOOST_DESCRIBE_STRUCT(StoragePlace, (), (directory, postgres_cluster, drbd, folder, shared_device))
 BOOST_DESCRIBE_STRUCT(StorageState, (), (fault, path, error, since_ns, tested_ns, test_took_ns, crawls, device, lacks_inodes))
 BOOST_DESCRIBE_STRUCT(StorageList, (), (places, states))
 

@@ -17,7 +17,6 @@ struct StoragePlace {
     std::string postgres_cluster = {};  // Debian's VERSION/NAME, which stands for its data directory.
     std::string drbd = {};              // It stands for this node's disk of that mirror.
     std::string folder = {};            // Only this part of the directory is meant, and only if it is on another filesystem.
-    bool must_be_quick = false;         // A disk that crawls counts as stalled.
     std::string shared_device = {};     // Its errors do not count, because a reservation may refuse the standby's reads.
     bool operator==(StoragePlace const&) const = default;
 };

@@ -7,7 +7,6 @@
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/json_builder.hpp"
-#include "config/default_sets.hpp"
 #include "config/import/formats.hpp"
 #include "config/import/statement.hpp"
 #include "config/text/values.hpp"
@@ -151,9 +150,6 @@ int finish_import(Result<importing::Imported> const& imported, ImportArguments c
         fmt::print(stderr, "Wrote the secret file {}. Install it in {} on both nodes, owned by root with mode 0600.\n", path,
                    checked_import_options(arguments).secrets_directory);
     }
-    if (code != exit_failed)
-        fmt::print(stderr, "To get the safeguards that 'clusterctl check' lists, add defaults=\"{}\" to <cluster>.\n",
-                   name_of_defaults(newest_defaults));
     fmt::print(stderr, "{}\n",
                code == exit_done ? "The import found no difference in behaviour. Next, run 'clusterctl check' on the result."
                : code == exit_failed

@@ -262,7 +262,7 @@ private:
                                 (state.command.empty() ? Advice(state.remedy) : command_for(state, node)) +
                                     ". If the state does not matter, run: " + acknowledgement_of(state),
                                 peer);
-        finding.definite = is_upgraded_database(state) || (state.is_definite && has_new_defaults());
+        finding.definite = is_upgraded_database(state) || state.is_definite;
         return finding;
     }
 
@@ -291,8 +291,6 @@ private:
                      is_here ? other(context_.self) : context_.self);
     }
 
-    bool has_new_defaults() const { return context_.node.spec().defaults >= Defaults::v0_6; }
-
     Finding describe_unfinished(procedures::UnprotectedState const& state, std::string const& node) const {
         return advised({.cause = Cause::state_unprotected,
                         .message = fmt::format(
@@ -300,7 +298,7 @@ private:
                             state.group, state.reason, node),
                         .group = state.group,
                         .hinders = other(context_.self),
-                        .definite = has_new_defaults()},
+                        .definite = true},
                        advice_from("Remove the cause, and run on {}: {}. To keep the group as it is, run: {}",
                                    {node, shell_step(state.command, First::cause_removed, node), acknowledgement_of(state)}));
     }
