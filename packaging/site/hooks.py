@@ -87,15 +87,6 @@ def on_page_content(html: str, **_: Any) -> str:
     return re.sub(r"<td.*?</td>", lambda cell: cell[0].replace("\\|", "|"), html)
 
 
-def forward_type_pages(site: Path) -> None:
-    """The console of version 0.4.0 links to types/NAME.html."""
-    for page in TYPES:
-        target = f"../reference/types/{page.stem}.html"
-        (site / f"types/{page.stem}.html").write_text(
-            f'<!doctype html>\n<meta http-equiv="refresh" content="0; url={target}">\n<title>{page.stem}</title>\n'
-            f'<p>This page has moved to <a href="{target}">the reference</a>.</p>\n', "utf-8")
-
-
 def on_post_build(config: Any) -> None:
     """A page that is opened from the disk may load a script, but not a JSON file."""
     site = Path(config["site_dir"])
@@ -104,4 +95,3 @@ def on_post_build(config: Any) -> None:
                 for section in sections if "#" in section["location"]]
     (site / "sections.js").write_text(f"window.manualSections = {json.dumps(sections, indent=0)};\n", "utf-8")
     shutil.rmtree(site / "search")
-    forward_type_pages(site)

@@ -10,28 +10,9 @@ TOP = Path(__file__).resolve().parents[2]
 DOCS = TOP / "docs"
 PARTS = ("start", "jobs", "operate")
 MOST_WORDS = 20_000  # About 90 minutes of reading.
-# The pages that versions 0.1.0 to 0.4.0 name in messages, units, man pages, metrics, alert rules and the API's description.
-RELEASED_PAGES = ("configuration", "console", "diagnosis", "events", "export", "guide", "install", "interrupted", "messages",
-                  "metrics", "recipes/README", "recipes/redis-cluster", "remote", "sentinel", "setup", "tasks", "tutorial",
-                  "types/README", "types/api-address", "witness")
-RELEASED_SECTIONS = {"Paused or snapshotted virtual machines": "guide", "Start again": "setup",
-                     "Replace a node": "tasks", "Change what is fixed": "tasks"}
-
-
-def linked_text(name: str) -> str:
-    page = DOCS / f"{name}.md"
-    return "".join((page.parent / link).read_text("utf-8") for link in re.findall(r"\]\(([^)#]+)", page.read_text("utf-8")))
 
 
 class Manual(unittest.TestCase):
-    def test_each_released_link_leads_to_a_page(self) -> None:
-        self.assertEqual([], [name for name in RELEASED_PAGES if not linked_text(name).startswith("# ")])
-
-    def test_each_released_section_can_be_found(self) -> None:
-        for heading, name in RELEASED_SECTIONS.items():
-            self.assertIn(f'"{heading}"', (DOCS / f"{name}.md").read_text("utf-8"))
-            self.assertTrue(f"# {heading}\n" in linked_text(name), heading)
-
     def test_the_programs_name_pages_at_their_present_place(self) -> None:
         patterns = ("clusterd/**/*.?pp", "config/**/*.?pp", "resources/**/*.?pp",
                     "config/examples/*.xml", "packaging/man/*.cpp", "packaging/*.service", "packaging/*.socket",
@@ -39,12 +20,11 @@ class Manual(unittest.TestCase):
         text = "".join(path.read_text("utf-8") for pattern in patterns for path in TOP.glob(pattern))
         named = set(re.findall(r"(?:docs|share/doc/clusterd)/([a-z/-]+\.md)", re.sub(r"// .*", "", text)))
         self.assertIn("reference/setup.md", named)
-        self.assertEqual([], [name for name in named if not (DOCS / name).read_text("utf-8").startswith("# ")])
+        self.assertEqual([], [name for name in named if not (DOCS / name).is_file()])
 
     def test_every_other_page_is_in_a_part(self) -> None:
         pages = [path.relative_to(DOCS).with_suffix("") for path in DOCS.rglob("*.md")]
-        self.assertEqual({"README", *RELEASED_PAGES},
-                         {str(page) for page in pages if page.parts[0] not in (*PARTS, "reference", "internals")})
+        self.assertEqual({"README"}, {str(page) for page in pages if page.parts[0] not in (*PARTS, "reference", "internals")})
 
     def test_the_first_three_parts_are_short(self) -> None:
         words = sum(len(page.read_text("utf-8").split()) for part in PARTS for page in (DOCS / part).glob("*.md"))

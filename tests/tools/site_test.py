@@ -43,15 +43,7 @@ class Site(unittest.TestCase):
 
     def test_every_page_is_in_the_navigation(self):
         listed = {target for target, _ in targets(SITE / "index.html")}
-        self.assertEqual([], [path.name for path, page in PAGES.items() if path not in listed and path.parent.name != "examples"
-                              and not re.search("<p>This (page|folder) has moved to ", page.source)])
-
-    def test_the_links_of_older_consoles_lead_on(self):
-        moved = {SITE / "types" / path.name: path for path in PAGES if path.parent == SITE / "reference/types"}
-        self.assertIn(SITE / "types/service.html", moved)
-        for old, new in {**moved, SITE / "console.html": SITE / "operate/console.html"}.items():
-            link = re.search(r'has moved to <a href="(.*?)"', PAGES[old].source)[1]
-            self.assertEqual(new, (old.parent / link).resolve())
+        self.assertEqual([], [path.name for path, page in PAGES.items() if path not in listed and path.parent.name != "examples"])
 
     def test_no_xml_element_is_taken_for_html(self):
         self.assertEqual({}, {path.name: page.tags - TAGS for path, page in PAGES.items() if page.tags - TAGS})
