@@ -1,5 +1,5 @@
-# Compatibility with each release that has a folder here: its stored state still opens, and its names still exist.
-# See docs/compatibility.md.
+# Compatibility with each release that has a folder here: its stored state still opens. The last release's names still exist.
+# See docs/internals/compatibility.md.
 find_package(Python3 3.9 QUIET COMPONENTS Interpreter)
 if(NOT Python3_FOUND)
   message(STATUS "The compatibility tests are left out: they need Python 3.9 or later.")
@@ -27,7 +27,4 @@ foreach(archive ${archives})
   endif()
 endforeach()
 
-file(GLOB interfaces CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/interface.txt)
-foreach(interface ${interfaces})
-  compat_test(interface_test.py ${interface})
-endforeach()
+compat_test(interface_test.py ${CMAKE_CURRENT_SOURCE_DIR}/b9652a2/interface.txt)

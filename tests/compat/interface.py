@@ -5,16 +5,19 @@ import json
 import pathlib
 import re
 import socket
+import tempfile
 import xml.etree.ElementTree
 
 from harness import api_socket, clusterctl, json_lines, run
 
 SCHEMA = pathlib.Path(__file__).resolve().parents[2] / "config/cluster.xsd"
 
-# The list of 794f5ee cuts option names off at their first digit.
+# The list cuts option names off at their first digit.
 TRUNCATED_OPTIONS = {"--s": ("--s3-key-file", "--s3-region")}
-# The list of c2d693d takes two words at the start of a wrapped description for options. Those commands never listed them.
+# The list takes two words at the start of a wrapped description for options. Those commands never listed them.
 MISTAKEN_OPTIONS = {("apply", "--history"), ("console", "--certificate")}
+# The attributes of <cluster> that `show defaults` may leave out, with their released values.
+HIDDEN_ATTRIBUTES = {"defaults": ("0.5", "0.6", "0.7")}
 
 # Requests that need a body, and the status of the response. A healthy pair understands the last two and refuses them.
 POSTED = {
@@ -72,6 +75,9 @@ class Interface:
         """The exit status is ignored: check-standby, for example, prints its JSON and exits with 1 if a node is not ready."""
         return clusterctl(self.node, *arguments, check=False)
 
+    def accepts(self, *arguments):
+        return run([self.node.program("clusterctl"), "--socket", api_socket(self.node), *arguments], check=False).returncode == 0
+
     def has_daemon_option(self, option):
         return option in re.findall(r"--[\w-]+", run([self.node.program("clusterd"), "--help"]).stdout)
 
@@ -81,10 +87,12 @@ class Interface:
         return " ".join(["clusterctl", *words, "[OPTIONS]"]) in self.output(*words, "--help")
 
     def has_option(self, command, option):
+        """A hidden option is not in the help, so the command is run with it."""
         if (command, option) in MISTAKEN_OPTIONS:
             return True
         listed = options_in(self.output(*command.split(), "--help") if command.split() else self.output("help", "--all"))
-        return self.has_command(command) and listed.issuperset(TRUNCATED_OPTIONS.get(option, [option]))
+        is_listed = listed.issuperset(TRUNCATED_OPTIONS.get(option, [option]))
+        return self.has_command(command) and (is_listed or self.accepts(*command.split(), option))
 
     def has_event_kind(self, kind):
         return any(each["kind"] == kind for each in json_lines(self.output("--json", "explain")))
@@ -101,10 +109,21 @@ class Interface:
         return {line for node in self.node.lab.nodes.values() for line in clusterctl(node, "metrics").splitlines()}
 
     def has_xml_name(self, kind, name):
-        """The name must be in the table that the parser uses, and in the schema."""
+        """The name must be in the schema, and in the table that the parser uses. A hidden attribute is tried instead."""
         table = json.loads(self.output("--json", "show", "defaults"))
         declared = xml.etree.ElementTree.parse(SCHEMA).iter("{http://www.w3.org/2001/XMLSchema}" + kind)
-        return any(row[kind] == name for row in table) and any(each.get("name") == name for each in declared)
+        if kind == "attribute" and name in HIDDEN_ATTRIBUTES:
+            is_parsed = all(self.accepts_cluster_attribute(name, value) for value in HIDDEN_ATTRIBUTES[name])
+        else:
+            is_parsed = any(row[kind] == name for row in table)
+        return is_parsed and any(each.get("name") == name for each in declared)
+
+    def accepts_cluster_attribute(self, name, value):
+        cluster = xml.etree.ElementTree.fromstring(self.output("show", "config"))
+        cluster.set(name, value)
+        with tempfile.NamedTemporaryFile(suffix=".xml") as file:
+            xml.etree.ElementTree.ElementTree(cluster).write(file.name)
+            return self.accepts("show", "config", file.name)
 
     def has_route(self, method, path):
         body, expected = POSTED.get(path, (None, 200)) if method == "post" else (None, 200)

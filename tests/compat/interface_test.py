@@ -16,6 +16,7 @@ command  stat
 command quorum made-up
 command quorum status
 option  --made-up
+option apply --made-up
 option move --drain
 option made-up --help
 option quorum show --ca
@@ -36,7 +37,7 @@ xml <xs:attribute name="made-up"
 made-up kind of line
 """.splitlines()
 
-# The list of bee3ae2 has members that are named after this group.
+# The list has members that are named after this group.
 BATCH = '  <group name="batch" preferred="alpha"> <dummy name="batch-job"/> </group>\n'
 
 ONLY_IN_TROUBLE = (r"json .*\.(peer\.lacks|findings|diagnosis\.problems|steps)\[\]|json plan .* \.(code|error|exit_code|problems)$|"
@@ -105,6 +106,8 @@ def test():
         print(f"All {len(lines)} released names exist.")
         interface = Interface(node)
         accepted = [line for line in MADE_UP if interface.problem(line) is None]
+        if interface.accepts_cluster_attribute("made-up", "0.7"):
+            accepted.append('<cluster made-up="0.7">')
         if accepted:
             raise LabError(f"the check accepts names that do not exist: {accepted}")
         print(f"All {len(MADE_UP)} made-up names were reported.")
