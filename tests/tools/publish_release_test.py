@@ -41,6 +41,7 @@ class PublishRelease(unittest.TestCase):
         self.assertIn("Upgrading from 0.2.0", notes)
         self.assertNotIn("Upgrading from 0.1.0", notes)
         self.assertNotIn("](docs/", notes)
+        self.assertNotIn("](#", notes)
 
     def test_the_tag_must_name_the_packages_version(self):
         self.build("0.3.0")
