@@ -51,8 +51,7 @@ inline Attribute runs_attribute() {
             .description =
                 "where the resource runs. owner (the default): only on the node that owns the group; both: on both "
                 "nodes at once, as a clone",
-            .choices = {"owner", "both"},
-            .since = Release::v0_2};
+            .choices = {"owner", "both"}};
 }
 
 inline Attribute server_address_attribute() {

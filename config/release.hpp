@@ -6,8 +6,9 @@
 namespace clusterd {
 
 // Each value is the release's minor version.
-enum class Release : std::uint8_t { v0_1 = 1, v0_2, v0_3, v0_4, v0_5, v0_6, v0_7 };
+enum class Release : std::uint8_t { v0_7 = 7, v0_8 };
 
-inline constexpr Release this_release = Release::v0_7;
+inline constexpr Release oldest_peer = Release::v0_7;  // The oldest release that can form a pair with this one.
+inline constexpr Release this_release = Release::v0_8;
 
 }  // namespace clusterd

@@ -68,7 +68,7 @@ struct Attribute {
     bool needs_root = false;              // the daemon must run as root where it is given
     std::vector<std::string_view> planned = {};  // choices that the design names and this version doesn't have
     bool secret_file = false;             // a path to a file that holds secrets: the form to use instead of writing them here
-    Release since = Release::v0_1;          // Needed only if the attribute is younger than its element.
+    Release since = oldest_peer;          // Needed only if the attribute is younger than its element.
     OnChange on_change = OnChange::restart;  // Only of a resource's attribute.
 };
 // "a duration from 1ms to 1h", "one of: yes, no": made from the row.
@@ -85,7 +85,7 @@ struct TypeInfo {
     bool needs_root = false;
     std::vector<Attribute> attributes;  // its own, beside those of every resource (or every <health>)
     std::string_view example = {};
-    Release since = Release::v0_1;
+    Release since = oldest_peer;
     // Those attributes that clusterd adds itself, and whose change restarts nothing. One name covers all that continue after a space.
     std::vector<std::pair<std::string_view, OnChange>> derived = {};
 
@@ -150,7 +150,7 @@ struct ElementInfo {
     std::string_view parents;  // for people
     std::string_view description;
     std::vector<Attribute> attributes;
-    Release since = Release::v0_1;
+    Release since = oldest_peer;
 };
 std::vector<ElementInfo> const& elements();
 ElementInfo const& element(std::string_view name);  // must exist

@@ -102,7 +102,7 @@ void body(Writer& w, Ping const& m) {
 }
 void body(Writer& w, Welcome const& m) {
     w.u64(m.session);
-    if (m.current) w.boolean(true);
+    w.boolean(true);
 }
 void body(Writer& w, Busy const& m) {
     w.u64(m.ticket), w.enumeration(m.kind), w.string(m.resource), put(w, m.left);
@@ -235,8 +235,7 @@ void read(Reader& r, Ping& m) {
 }
 void read(Reader& r, Welcome& m) {
     m.session = r.u64();
-    m.current = r.left() != 0;
-    if (m.current && !r.boolean()) r.fail("the flag that marks the cluster-agent process as up to date is present but false");
+    if (!r.boolean()) r.fail("the flag that marks the cluster-agent process as up to date is present but false");
 }
 void read(Reader& r, Busy& m) {
     m.ticket = r.u64();

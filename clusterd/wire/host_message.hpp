@@ -69,7 +69,6 @@ struct Ping {
 // ---- host to worker
 struct Welcome {
     std::uint64_t session = 0;
-    bool current = true;  // False from a host of version 0.1.0, whose frame ends after the session.
 };  // all that follows is meant for that worker
 struct Busy {
     std::uint64_t ticket = 0;
@@ -97,11 +96,8 @@ struct HealthSeen {
 struct Pong {
     std::uint64_t id = 0;
 };
-// A host that knows <data> sends a Pong with this id just before its Welcome, where an older worker ignores it.
-inline constexpr std::uint64_t knows_fourth_format = 0xffff'ffff'0000'0004;
-inline constexpr std::uint64_t knows_fifth_format = 0xffff'ffff'0000'0005;  // Likewise, for holds, seals and patient checks.
-inline constexpr std::uint64_t knows_sixth_format = 0xffff'ffff'0000'0006;  // Likewise, for the defaults of version 0.6.
-inline constexpr std::uint64_t knows_seventh_format = 0xffff'ffff'0000'0007;  // Likewise, for Action::needs_progress and State::needs_repair.
+// A host sends a Pong with this id just before its Welcome. Without it, a worker of version 0.7.0 takes the host for an older one.
+inline constexpr std::uint64_t knows_seventh_format = 0xffff'ffff'0000'0007;
 
 // ---- worker to host, since the types' numbers are their places here
 struct Announce {

@@ -17,7 +17,6 @@ TypeInfo command_check() {
         .description = "runs a command: exit status 0 means ok, and any other exit status means failed",
         .attributes = std::move(attributes),
         .example = R"(<health type="command" command="/usr/bin/pgrep -x haproxy" every="2s"/>)",
-        .since = Release::v0_2,
 
     };
 }

@@ -26,7 +26,6 @@ TypeInfo mariadb_check() {
         .attributes = std::move(attributes),
         .example = R"(<health type="mariadb" address="10.0.0.100" user="monitor" password-file="/etc/clusterd/secrets/db" )"
                    R"(every="2s"/>)",
-        .since = Release::v0_2,
         .validate = validate_database_login,
     };
 }

@@ -46,7 +46,6 @@ TypeInfo accounts_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<accounts name="office-accounts" users="*" groups="*"/>)",
-        .since = Release::v0_4,
         .traits = {.may_freeze = true},
         .stop_is_verifiable = [](ResourceSpec const& /*accounts*/) { return true; },
         .may_repeat_stop = [](ResourceSpec const& /*accounts*/) { return true; },

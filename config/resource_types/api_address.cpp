@@ -49,7 +49,6 @@ TypeInfo api_address_type() {
         .attributes = std::move(attributes),
         .example = R"(<api-address name="public-ip" address="203.0.113.10" assign="/usr/local/bin/floating-ip assign" )"
                    R"(status="/usr/local/bin/floating-ip status" environment-file="/etc/clusterd/provider.env"/>)",
-        .since = Release::v0_2,
         .traits = {.leads_clients_here = true},
         .repairable = true,
         .needs_node_name = true,

@@ -80,14 +80,12 @@ TypeInfo container_type() {
          .max = "1h"},
         {.name = "former-unit",
          .kind = AttributeKind::unit,
-         .description = "the unit that ran the container before; it cannot start until a hand-back returns the container to it",
-         .since = Release::v0_4},
+         .description = "the unit that ran the container before; it cannot start until a hand-back returns the container to it"},
         {.name = "former-restart",
          .kind = AttributeKind::text,
          .description = "the container's earlier restart policy, which a hand-back restores; Docker's policy is switched off "
-                        "whenever it returns",
-         .since = Release::v0_4},
-        fault_follows_attribute(Release::v0_5),
+                        "whenever it returns"},
+        fault_follows_attribute(),
     };
     return {
         .name = "container",
@@ -95,7 +93,6 @@ TypeInfo container_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<container name="web" engine="podman" image="localhost/web:1" options="--network host"/>)",
-        .since = Release::v0_2,
         .traits = {.may_freeze = true},
         .max_per_node = most_containers,
         .runs_program = true,

@@ -254,13 +254,11 @@ TypeInfo data_type() {
         {.name = "options",
          .kind = AttributeKind::text,
          .description = "the restrictions of the mount: some of ro, nosuid, nodev, noexec and nosymfollow, separated by commas, "
-                        "or defaults for none",
-         .since = Release::v0_5},
+                        "or defaults for none"},
         {.name = "seal",
          .kind = AttributeKind::yes_no,
          .description = "whether every access to the path fails where the data is not in use; no shows that node's old "
                         "directory, and is the default without defaults=\"0.6\"",
-         .since = Release::v0_5,
          .on_change = OnChange::adjust_driver},
     };
     return {
@@ -269,7 +267,6 @@ TypeInfo data_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<data name="mosquitto-data" path="/var/lib/mosquitto" storage="copy"/>)",
-        .since = Release::v0_4,
         .traits = {.may_freeze = true},
         .has_settings = true,
         .mounts = true,

@@ -145,8 +145,7 @@ std::vector<Attribute> filesystem_attributes() {
         {.name = "credentials-file",
          .kind = AttributeKind::path,
          .description = "for CIFS, a file with the lines username=NAME and password=SECRET",
-         .secret_file = true,
-         .since = Release::v0_2},
+         .secret_file = true},
         {.name = "fsck",
          .kind = AttributeKind::choice,
          .description = "when to check an ext3 or ext4 filesystem. auto: run e2fsck -p before each mount (e2fsck skips a clean "
@@ -157,8 +156,7 @@ std::vector<Attribute> filesystem_attributes() {
          .kind = AttributeKind::choice,
          .description = "yes: enforce the quotas of users and groups on ext4 or xfs; no: do not turn quotas on. By default, they "
                         "are enforced if the mount options or ext4's quota feature ask for them",
-         .choices = {"yes", "no"},
-         .since = Release::v0_4},
+         .choices = {"yes", "no"}},
         {.name = "protection",
          .kind = AttributeKind::choice,
          .description = "how a failed node is prevented from writing to the filesystem; this attribute is not needed if the "
@@ -168,13 +166,11 @@ std::vector<Attribute> filesystem_attributes() {
         {.name = "uuid",
          .kind = AttributeKind::uuid,
          .description = "the only ext3, ext4 or xfs filesystem that may be mounted; with defaults=\"0.6\", the default is the one "
-                        "that was mounted first",
-         .since = Release::v0_6},
+                        "that was mounted first"},
         {.name = "seal",
          .kind = AttributeKind::yes_no,
          .description = "whether every access to the mount point fails where the filesystem is not mounted; the default is yes "
                         "with defaults=\"0.6\", and otherwise no",
-         .since = Release::v0_6,
          .on_change = OnChange::adjust_driver},
     };
 }

@@ -11,7 +11,6 @@ inline Attribute manual_stop_attribute(std::string_view description) {
             .kind = AttributeKind::choice,
             .description = description,
             .choices = {"undo", "hold"},
-            .since = Release::v0_5,
             .on_change = OnChange::adjust_driver};
 }
 
@@ -21,18 +20,16 @@ inline Attribute hold_warning_attribute() {
             .description = "a hold that lasts longer than this causes an alert; the default is 15min",
             .min = "1s",
             .max = "365d",
-            .since = Release::v0_5,
             .on_change = OnChange::adjust_driver};
 }
 
-inline Attribute fault_follows_attribute(Release since) {
+inline Attribute fault_follows_attribute() {
     return {.name = "fault-follows",
             .kind = AttributeKind::choice,
             .description =
                 "what happens if the resource keeps failing after its failure has moved the group. move: the group fails over "
                 "again; restart (the default with defaults=\"0.6\"): the resource is restarted where it is",
             .choices = {"move", "restart"},
-            .since = since,
             .on_change = OnChange::adjust_driver};
 }
 

@@ -84,18 +84,15 @@ TypeInfo ip_address_type() {
         {.name = "reset-connections",
          .kind = AttributeKind::yes_no,
          .description = "whether the new owner resets the clients' open TCP connections after a move or failover",
-         .default_value = "yes",
-         .since = Release::v0_2},
+         .default_value = "yes"},
         {.name = "label",
          .kind = AttributeKind::text,
          .description = "the label (alias) of the IPv4 addresses, such as eth0:web; a label such as :web is appended to the "
-                        "interface's name",
-         .since = Release::v0_2},
+                        "interface's name"},
         {.name = "virtual-mac",
          .kind = AttributeKind::text,
          .description = "a MAC address that moves with the IP address, such as 00:00:5e:00:01:33; by default, the owner responds "
-                        "with the MAC address of its interface",
-         .since = Release::v0_2},
+                        "with the MAC address of its interface"},
     };
     return {
         .name = "ip-address",

@@ -49,7 +49,6 @@ TypeInfo luks_type() {
         .attributes = std::move(attributes),
         .example = R"(<luks name="vault" device="/dev/disk/by-id/wwn-1" mapping="vault" key-file="/etc/clusterd/vault.key" )"
                    R"(protection="permit"/>)",
-        .since = Release::v0_2,
         .traits = {.on_shared_disk = true},
         .max_per_node = most_luks_resources,
         .may_be_provided = true,

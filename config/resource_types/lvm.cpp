@@ -58,7 +58,6 @@ TypeInfo lvm_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<lvm name="volumes" volume-group="shared" protection="permit"/>)",
-        .since = Release::v0_2,
         .traits = {.on_shared_disk = true},
         .max_per_node = most_lvm_resources,
         .may_be_provided = true,

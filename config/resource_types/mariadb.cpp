@@ -60,8 +60,7 @@ TypeInfo mariadb_type() {
         {.name = "binlog-format",
          .kind = AttributeKind::choice,
          .description = "row: the server logs rows instead of statements, whatever its own files say; large tables then need a key",
-         .choices = {"row"},
-         .since = Release::v0_4},
+         .choices = {"row"}},
     };
     return {
         .name = "mariadb",
@@ -69,7 +68,6 @@ TypeInfo mariadb_type() {
         .needs_root = true,
         .attributes = with_replication_attributes(std::move(attributes), "no"),
         .example = R"(<mariadb name="db" password-file="/etc/clusterd/secrets/mariadb"/>)",
-        .since = Release::v0_2,
         .traits = {.replicated = true, .may_freeze = true},
         .validate = validate_mariadb,
     };

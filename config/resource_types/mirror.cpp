@@ -18,7 +18,6 @@ TypeInfo mirror_type() {
         {.name = "grow",
          .kind = AttributeKind::yes_no,
          .description = "yes: a group's mirror in files or in a volume group is enlarged when it is half full",
-         .since = Release::v0_6,
          .on_change = OnChange::adjust_driver},
     };
     return {

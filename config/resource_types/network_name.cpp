@@ -94,12 +94,10 @@ TypeInfo network_name_type() {
          .kind = AttributeKind::path,
          .description = "a Kerberos keytab with which the updates are signed (GSS-TSIG), as Active Directory requires; the file "
                         "must exist on both nodes and be owned by root with mode 0600",
-         .secret_file = true,
-         .since = Release::v0_2},
+         .secret_file = true},
         {.name = "gss-principal",
          .kind = AttributeKind::text,
-         .description = "the account in the keytab, such as dns-web@AD.EXAMPLE.COM; both nodes use the same account",
-         .since = Release::v0_2},
+         .description = "the account in the keytab, such as dns-web@AD.EXAMPLE.COM; both nodes use the same account"},
         {.name = "remove",
          .kind = AttributeKind::yes_no,
          .description = "whether the name is removed from DNS when the resource stops; records that someone else has changed are "

@@ -57,13 +57,11 @@ TypeInfo ocf_type() {
          .kind = AttributeKind::choice,
          .description = "set this attribute if only the agent can stop the workload. fence: the group is taken over only after the "
                         "lost node is fenced; permit: accept the risk that the workload still runs on the lost node",
-         .choices = {"permit", "fence"},
-         .since = Release::v0_2},
+         .choices = {"permit", "fence"}},
         {.name = "promotable",
          .kind = AttributeKind::yes_no,
          .description = "yes: the agent runs on both nodes, and is promoted on the group's owner, like a promotable clone in "
-                        "Pacemaker; by default, the agent runs only on the owner",
-         .since = Release::v0_2},
+                        "Pacemaker; by default, the agent runs only on the owner"},
     };
     return {
         .name = "ocf",

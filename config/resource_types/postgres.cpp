@@ -71,7 +71,6 @@ TypeInfo postgres_type() {
         .needs_root = true,
         .attributes = with_replication_attributes(std::move(attributes), "no"),
         .example = R"(<postgres name="pg" cluster="15/main" password-file="/etc/clusterd/secrets/pg"/>)",
-        .since = Release::v0_2,
         .traits = {.replicated = true, .may_freeze = true},
         .validate = validate_postgres_resource,
     };

@@ -40,7 +40,7 @@ TypeInfo process_type() {
         runs_attribute(),
         trial_attribute(),
         udp_ports_attribute(),
-        fault_follows_attribute(Release::v0_6),
+        fault_follows_attribute(),
     };
     return {
         .name = "process",

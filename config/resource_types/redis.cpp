@@ -110,8 +110,7 @@ TypeInfo redis_type() {
         {.name = "password-for",
          .kind = AttributeKind::choice,
          .description = "all (the default): that password also replaces 'requirepass'; clusterd: it is only for clusterd's account",
-         .choices = {"all", "clusterd"},
-         .since = Release::v0_3},
+         .choices = {"all", "clusterd"}},
         {.name = "program",
          .kind = AttributeKind::text,
          .description = "the name or path of the server program; for Valkey, use valkey-server",
@@ -132,7 +131,6 @@ TypeInfo redis_type() {
         .attributes = with_replication_attributes(std::move(attributes), "auto"),
         .example = R"(<redis name="cache" data="/var/lib/redis" config="/etc/redis/redis.conf" )"
                    R"(password-file="/etc/clusterd/secrets/redis"/>)",
-        .since = Release::v0_2,
         .traits = {.replicated = true, .acknowledges_early = true, .may_freeze = true},
         .validate = validate_redis,
         .validate_file = validate_redis_cluster,

@@ -45,7 +45,6 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .description = "a port on which both nodes answer a load balancer's checks, such as /primary",
                    .min = "1",
                    .max = "65535",
-                   .since = Release::v0_3,
                    .on_change = OnChange::skip_driver});
     own.push_back({.name = "compare-every",
                    .kind = AttributeKind::duration,
@@ -54,14 +53,12 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                        "block clients",
                    .min = "10s",
                    .max = "365d",
-                   .since = Release::v0_4,
                    .on_change = OnChange::skip_driver});
     own.push_back({.name = "reach",
                    .kind = AttributeKind::text,
                    .description =
                        "where other machines can connect; all (the default): at every address; nodes: nowhere; or a list of "
                        "the nodes' addresses and the word group, which stands for the group's addresses",
-                   .since = Release::v0_5,
                    .on_change = OnChange::skip_driver});
     own.push_back(
         manual_stop_attribute("what the server's packaged systemd unit does. undo: nothing; hold (the default with "

@@ -83,8 +83,7 @@ TypeInfo route_type() {
          .kind = AttributeKind::choice,
          .description = "unicast (the default) forwards packets; blackhole discards them silently; unreachable and prohibit reject "
                         "them with an ICMP error",
-         .choices = {"unicast", "blackhole", "unreachable", "prohibit"},
-         .since = Release::v0_2},
+         .choices = {"unicast", "blackhole", "unreachable", "prohibit"}},
         {.name = "gateway",
          .kind = AttributeKind::gateway,
          .description = "the next hop, or the next hops of a multipath route; if this attribute is not set, the destination is "
@@ -93,8 +92,7 @@ TypeInfo route_type() {
         {.name = "weights",
          .kind = AttributeKind::text,
          .description = "each gateway's share of the connections, as one number from 1 to 256 for each gateway; by default, the "
-                        "shares are equal",
-         .since = Release::v0_2},
+                        "shares are equal"},
         {.name = "interface",
          .kind = AttributeKind::interface,
          .description = "the outgoing interface; by default, the kernel chooses the interface that reaches the gateway"},

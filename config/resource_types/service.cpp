@@ -26,8 +26,7 @@ TypeInfo service_type() {
          .kind = AttributeKind::choice,
          .description = "a signal to send to the main process when the stop begins; set this attribute if a normal stop of the "
                         "unit would wait for open connections to close",
-         .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"},
-         .since = Release::v0_2},
+         .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
         warm_attribute(),
         runs_attribute(),
         trial_attribute(),
@@ -35,7 +34,7 @@ TypeInfo service_type() {
         manual_stop_attribute("what 'systemctl stop' does on the owner. undo: the cluster starts the unit again; "
                               "hold (the default with defaults=\"0.6\"): it stays stopped until it is started"),
         hold_warning_attribute(),
-        fault_follows_attribute(Release::v0_5),
+        fault_follows_attribute(),
     };
     return {
         .name = "service",

@@ -10,7 +10,6 @@ inline Attribute trial_attribute() {
     return {.name = "trial",
             .kind = AttributeKind::yes_no,
             .description = "whether the standby tries the start in a sandbox, daily and after each change; the default is no",
-            .since = Release::v0_3,
             .on_change = OnChange::skip_driver};
 }
 

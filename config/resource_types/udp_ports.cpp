@@ -30,7 +30,6 @@ Attribute udp_ports_attribute() {
             .description =
                 "the server's UDP ports, such as 1812 1813; a reply from one of them gets the group's address as its source if "
                 "the request was sent to that address",
-            .since = Release::v0_4,
             // No driver reads it, but the drivers that survive an upgrade in place have got it.
             .on_change = OnChange::adjust_driver};
 }

@@ -132,7 +132,6 @@ TypeInfo virtual_server_type() {
                    R"(<real-server address="10.0.1.21" check="http"/></virtual-server>)"
                    "\n"
                    R"(<ip-address name="web-ip" address="10.0.0.100/24" interface="eth0" depends="web-lb"/>)",
-        .since = Release::v0_2,
         .derived = {{"real-server", OnChange::replace_driver}},
         .repairable = true,
         .validate = validate_virtual_server,

@@ -126,8 +126,7 @@ ElementInfo real_server_element() {
           .description = "remove: a real server that is down leaves the table; drain: the real server gets the weight 0, so "
                          "established connections continue",
           .default_value = "remove",
-          .choices = {"remove", "drain"}}},
-        Release::v0_2};
+          .choices = {"remove", "drain"}}}};
 }
 
 }  // namespace clusterd

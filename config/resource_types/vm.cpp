@@ -48,7 +48,6 @@ TypeInfo vm_type() {
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<vm name="mail" domain="mail" protection="permit"/>)",
-        .since = Release::v0_2,
         .traits = {.on_shared_disk = true},
         .max_per_node = most_virtual_machines,
         .may_use_storage = true,

@@ -50,7 +50,6 @@ TypeInfo zfs_type() {
         .example = R"(<disk name="tank-disk" device="/dev/disk/by-id/wwn-1" protection="reservation"/>)"
                    "\n"
                    R"(<zfs name="tank" pool="tank" depends="tank-disk"/>)",
-        .since = Release::v0_2,
         .traits = {.on_shared_disk = true},
         .may_be_provided = true,
         .provides_volume = true,

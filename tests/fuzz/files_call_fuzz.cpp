@@ -30,7 +30,7 @@ void play_script(Replica& replica, std::string_view script) {
             call.agreement.changes[path] = entry;
             call.replaced[path] = entry_at(replica.ledger().current, path);
         }
-        send(replica, request_of(call));
+        send(replica, request_of(SubmitCall{call}));
     }
 }
 

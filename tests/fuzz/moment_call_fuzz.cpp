@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 
 void send(MomentReceiver& receiver, std::string const& request) {
     try {
-        receiver.serve(files::request_of(OpenCall{{"app"}}));
+        receiver.serve(files::request_of(BeginCall{.open = {.homes = {"app"}}}));
         receiver.serve(request);
         receiver.serve(
             files::request_of(request.size() % 2 == 0 ? MomentCall{.broken = {"app"}} : MomentCall{{.emptied = {"app"}}}));
@@ -70,7 +70,7 @@ void receive_in(fs::path const& base, std::string const& input) {
     send(receiver, input);
     send(receiver, files::request_of(RecordsCall{input}));
     parcel_of_line(input);
-    BlockDigests(input).packed(PeerVersion::current);
+    BlockDigests(input).packed();
 
     for (auto const& each : fs::directory_iterator(base))
         if (std::string const name = each.path().filename(); name != "app" && name != "outside" && name != "%incoming")

@@ -89,7 +89,6 @@ void Connection::opened(Result<int> fd) {
     overdue_.clear();
     opened_at_ = now;
     welcomed_ = false;
-    format_ = 3;
     fcntl(fd_, F_SETFL, fcntl(fd_, F_GETFL) | O_NONBLOCK);
     int const size = static_cast<int>(host::max_frame) * 2;
     if (setsockopt(fd_, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size) != 0)
@@ -174,10 +173,6 @@ void Connection::one_frame(std::string_view frame, bool whole) {
     }
     if (auto const* welcome = std::get_if<host::Welcome>(&*message)) {
         welcomed_ = welcome->session == session_;
-        if (welcome->current && format_ >= 6) return;
-    }
-    if (auto const* pong = std::get_if<host::Pong>(&*message); pong && pong->id >= host::knows_fourth_format && pong->id <= host::knows_seventh_format) {
-        format_ = 4 + static_cast<int>(pong->id - host::knows_fourth_format);
         return;
     }
     if (!welcomed_) return;  // meant for the worker before us
@@ -220,7 +215,7 @@ void Connection::ask(std::uint64_t ticket, InFlight action) {
 
 void Connection::ask_now(std::uint64_t ticket, InFlight& action) {
     action.sent = true;
-    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held, action.patient && format_ >= 6, action.needs_progress && format_ >= 7});
+    send(host::Action{ticket, action.kind, action.resource, action.timeout, action.held, action.patient, action.needs_progress});
 }
 
 void Connection::awaits(std::uint64_t ticket, InFlight action) {

@@ -67,8 +67,6 @@ public:
     bool retired() const { return *ended_; }             // that is done
 
     Instant announcing_until = long_ago;  // it is told of the permit until then
-    bool is_of_fourth_format() const { return welcomed_ && format_ < 5; }
-    int format() const { return format_; }
 
 private:
     void call_guard(bool kill_first, Instant not_before);
@@ -95,7 +93,6 @@ private:
 
     int fd_ = -1;
     bool opening_ = false, pausing_ = false, welcomed_ = false, overflow_ = false, retiring_ = false;
-    int format_ = 3;  // The newest format of the configuration that the host has announced.
     Loop::HandlePtr readable_, writable_, timer_, retry_;
     Instant armed_ = forever;
     std::thread call_;

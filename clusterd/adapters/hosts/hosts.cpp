@@ -148,8 +148,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             for (HealthSpec& check : r.health)
                 if (check.attributes.contains("patience")) check.attributes["unit-rules"] = it->second;
         }
-        if (configuration && configuration->defaults >= Defaults::v0_6)
-            for (HealthSpec& check : r.health) check.attributes["tells-activity"] = "yes";
+        for (HealthSpec& check : r.health) check.attributes["tells-activity"] = "yes";
         choose_values_of_node(r, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
             if (descriptor_of(check).agent_reads_start_period) check.attributes["start-period"] = format_duration(check.start_period);
@@ -298,7 +297,6 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void received(Connection& c, host::Message& message) {
-        if (auto const* welcome = std::get_if<host::Welcome>(&message); welcome && old_host) return old_host(welcome->current ? c.format() : 1);
         if (auto* done = std::get_if<host::ActionDone>(&message))
             action_done(c, *done);
         else if (auto* busy = std::get_if<host::Busy>(&message))
@@ -332,8 +330,6 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         end_later_if_unneeded(c);
         if (was.kind == ActionKind::start) c.announcing_until = loop.now().mono + announcing;
         if (was.kind == ActionKind::prepare) return;
-        // A host of version 0.6.0 says it only in these words.
-        if (c.format() < 7 && done.outcome.message.find("; it needs a repair: clusterctl repair ") != std::string::npos) done.outcome.needs_repair = true;
         if (is_copy_call(was.kind)) return deliver(event::CopyCallEnded{was.resource, was.action, done.outcome.state == ResourceState::online, done.outcome.message});
         auto const it = resources.find(was.resource);
         bool const news = it == resources.end() || it->second.known != done.outcome;
@@ -382,7 +378,6 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::map<std::string, Hanging> hanging;
     std::function<void(std::string const&, Inspection)> looked;
     std::function<void(std::string const&, std::string const&)> stray;
-    std::function<void(int)> old_host;
     std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
     std::function<void(host::Alerted const&)> alerted;
 
@@ -614,12 +609,6 @@ void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
 void Hosts::look(std::string const& resource, InspectionRequest request) {
     auto const it = impl_->find_and_catch_up(resource);
     if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
-}
-bool Hosts::has_host_of_fourth_format() const {
-    return std::ranges::any_of(impl_->connections, [](auto const& entry) { return entry.second->is_of_fourth_format(); });
-}
-void Hosts::on_old_host(std::function<void(int)> found) {
-    impl_->old_host = std::move(found);
 }
 void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {
     impl_->stray = std::move(stray);

@@ -58,9 +58,6 @@ public:
     // What keeps it from being started on this node: answered by `looked`, which is called on the loop's thread; maybe never, where the look hangs.
     void look(std::string const& resource, InspectionRequest request);
     void on_looked(std::function<void(std::string const& resource, Inspection found)> looked);
-    // A host of version 0.5.0 or older is still running after an upgrade in place. It knows no configuration beyond `format`.
-    void on_old_host(std::function<void(int format)> found);
-    bool has_host_of_fourth_format() const;  // Version 0.4.0 ignores holds, seals and patience.
     // A driver has found its resource on this node although the cluster has not started it here.
     void on_stray(std::function<void(std::string const& resource, std::string const& message)> stray);
     // Tells of an event, in a host of its own, and again where that ends before it has answered `alerted` (empty: it got through).

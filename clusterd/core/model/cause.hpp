@@ -136,7 +136,7 @@ enum class Cause : std::uint8_t {
     history_unwritable,
     stray_found,
     program_replaced,
-    restart_needed,
+    peer_too_old,
     metrics_port,
     alerts_failing,
     hook_failing,

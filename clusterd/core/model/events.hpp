@@ -187,7 +187,7 @@ struct LeaveRequested { bool machine_stops = false; };  // SIGTERM
 struct Forced { std::string user; };
 // What the leader must know before it changes the timing, the links or the third vote. The shell reports every change of it.
 struct ChangeFacts {
-    bool peer_can_change = true;               // False if the peer runs version 0.1.0.
+    bool has_peers_facts = true;               // False until the peer has sent its own in this session.
     std::array<bool, 2> lacks_gate{};          // By node: the address gate could not be installed.
     std::vector<LinkEnds> working_links = {};  // They are tested only while the links change.
     bool operator==(ChangeFacts const&) const = default;

@@ -70,7 +70,7 @@ void Leader::route_commands(Effects& out) {
         QueuedCommand request{command, false};
         if (node_.membership.role() == Role::seeking || !replication_.acting()) {
             send(answer_to(request, false, reasons::command_without_quorum(node_.membership.last_change())), out);
-        } else if (Reason const refusal = refusal_by_older_driver(node_.spec(), node_.known_reports(), node_.joined(), command)) {
+        } else if (Reason const refusal = refusal_without_reports(node_.spec(), node_.known_reports(), node_.joined(), command)) {
             send(answer_to(request, false, refusal), out);
         } else if (node_.membership.leads()) {
             queue_.push_back(std::move(request));

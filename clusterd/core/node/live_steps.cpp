@@ -42,7 +42,7 @@ void LiveSteps::observe() {
 Reason LiveSteps::refusal(SteppedSettings settings, Spec const& next) const {
     if (!settings.any()) return {};
     if (!node_.joined()) return reasons::live_change_needs_peer(node_.peer_name());
-    if (!facts_.peer_can_change) return reasons::live_change_needs_upgrade(node_.peer_name());
+    if (!facts_.has_peers_facts) return reasons::live_change_needs_facts(node_.peer_name());
     if (!settings.timing || next.timing.permit >= shortest_permit_without_gate || !has_floating_address(next)) return {};
     for (NodeIndex const node : {NodeIndex::a, NodeIndex::b})
         if (facts_.lacks_gate[at(node)]) return reasons::short_permit_needs_gate(name_of(next, node));

@@ -107,14 +107,14 @@ bool is_managed_database(ResourceSpec const* resource) {
 
 }  // namespace
 
-Reason refusal_by_older_driver(Spec const& spec, std::array<Report const*, 2> const& reports, bool joined, Command const& command) {
+Reason refusal_without_reports(Spec const& spec, std::array<Report const*, 2> const& reports, bool joined, Command const& command) {
     if (command.verb <= Verb::discard || !is_copy_verb(command.verb)) return {};
     if (!is_managed_database(find_by_name(spec, command.target).resource))
         return reasons::no_such_replicated_resource(command.target);
     for (NodeIndex const node : both_copy_nodes) {
         CopyReport const* const copy = copy_report_in(reports[at(node)], command.target);
-        if (copy == nullptr && joined) return reasons::copy_not_reported(command.target, name_of(spec, node));
-        if (copy != nullptr && !copy->state.takes_orders) return reasons::copy_command_needs_upgrade(name_of(spec, node));
+        bool const is_awaited = copy == nullptr ? joined : !copy->state.takes_orders;
+        if (is_awaited) return reasons::copy_not_reported(command.target, name_of(spec, node));
     }
     return {};
 }

@@ -7,8 +7,8 @@
 
 namespace clusterd {
 
-// Version 0.2.0 cannot read or carry out the newer commands, so they must not reach it.
-[[nodiscard]] Reason refusal_by_older_driver(Spec const& spec, std::array<Report const*, 2> const& reports, bool joined,
+// Refuses a command that gives orders to the drivers, until each node that is present has reported its copy.
+[[nodiscard]] Reason refusal_without_reports(Spec const& spec, std::array<Report const*, 2> const& reports, bool joined,
                                              Command const& command);
 [[nodiscard]] CommandVerdict apply_copy_command(PlanView const& view, Command const& command, Decision& decision);
 // The view's decision contains the command.

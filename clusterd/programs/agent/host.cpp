@@ -144,9 +144,6 @@ void AgentHost::read_frames() {
 // A new worker: what was meant for the old one is void; it is told what is under way and where all stands.
 void AgentHost::on(host::Hello const& m) {
     outbox_.clear();
-    outbox_.send(worker_fd_, host::Pong{host::knows_fourth_format});
-    outbox_.send(worker_fd_, host::Pong{host::knows_fifth_format});
-    outbox_.send(worker_fd_, host::Pong{host::knows_sixth_format});
     outbox_.send(worker_fd_, host::Pong{host::knows_seventh_format});
     outbox_.send(worker_fd_, host::Welcome{m.session});
     Instant const now = boot_now();

@@ -180,15 +180,12 @@ void Worker::on_peer_connected() {
 
 void Worker::route_peer_messages() {
     using Line = PeerLine const&;
-    peer_.on(PeerMessage::has_old_agent_hosts, [this](Line) { versions_.found_agent_hosts(other(self_), Release::v0_1); });
-    peer_.on(PeerMessage::has_third_format_hosts, [this](Line) { versions_.found_agent_hosts(other(self_), Release::v0_3); });
-    peer_.on(PeerMessage::reads_fourth_format, [this](Line) { versions_.peer_reads(Release::v0_4); });
-    peer_.on(PeerMessage::reads_fifth_format, [this](Line) { versions_.peer_reads(Release::v0_5); });
-    peer_.on(PeerMessage::has_fifth_format_hosts, [this](Line) { versions_.found_agent_hosts(other(self_), Release::v0_5); });
-    peer_.on(PeerMessage::reads_sixth_format, [this](Line) { versions_.peer_reads(Release::v0_6); });
-    peer_.on(PeerMessage::has_seventh_defaults, [this](Line) { versions_.peer_reads(Release::v0_7); });
-    peer_.on(PeerMessage::reads_second_format, [this](Line) { versions_.peer_reads(Release::v0_2); });
-    peer_.on(PeerMessage::lets_go, [this](Line) { queue_.dispatch(event::PeerLetsGo{}); });
+    peer_.on(PeerMessage::reads_seventh_format, [this](Line) { versions_.peer_reads(Release::v0_7); });
+    peer_.on(PeerMessage::has_one_behaviour, [this](Line) { versions_.peer_reads(Release::v0_8); });
+    peer_.on(PeerMessage::lets_go, [this](Line) {
+        versions_.peer_has_announced_all();
+        queue_.dispatch(event::PeerLetsGo{});
+    });
     peer_.on(PeerMessage::do_you_store, [this](Line) { queue_.dispatch(event::PeerSays{Word::do_you_store}); });
     peer_.on(PeerMessage::this_is_stored, [this](Line) { queue_.dispatch(event::PeerSays{Word::this_is_stored}); });
     peer_.on(PeerMessage::change_facts, [this](Line line) { live_links_->take_peer_facts(line.payload); });
@@ -204,10 +201,7 @@ void Worker::route_peer_messages() {
     for (auto const type : {PeerMessage::revisions_known, PeerMessage::revisions_more, PeerMessage::revision})
         peer_.on(type, [this](Line line) { revisions_.take(line.text); });
     peer_.on(PeerMessage::client_answer, [this](Line line) { recorder_.take_peer_client_answer(line.text); });
-    peer_.on(PeerMessage::duty, [this](Line line) {
-        versions_.peer_reads(Release::v0_3);
-        duties_.take(line.payload);
-    });
+    peer_.on(PeerMessage::duty, [this](Line line) { duties_.take(line.payload); });
     peer_.on(PeerMessage::event, [this](Line line) { recorder_.take_peer_event(line.text); });
 }
 
@@ -299,9 +293,6 @@ void Worker::create_resource_parts(WorkerStart const& start) {
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, options_.state_dir, store_->loaded().decision);
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > loop_.now().mono);
-    hosts_->on_old_host([this](int format) {
-        versions_.found_agent_hosts(self_, format > 3 ? Release::v0_5 : format > 1 ? Release::v0_3 : Release::v0_1);
-    });
     hosts_->on_stray([this](std::string const& resource, std::string const& message) { on_stray_resource(resource, message); });
     hosts_->on_alerted([this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
 }
@@ -439,7 +430,7 @@ void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
 Result<Done> Worker::create_api_and_effects() {
     WorkerApi::Uses const for_api{loop_,           node_,           queue_,    recorder_, plans_,      revisions_,
                                   metrics_,        config_changes_, *standby_, *fences_,  *addresses_, heartbeats_->links(),
-                                  quorum_->next(), *key_change_,    *report_,  duties_,   versions_};
+                                  quorum_->next(), *key_change_,    *report_,  duties_};
     try {
         api_ = std::make_unique<WorkerApi>(self_, options_.run_dir + "/clusterd.sock", for_api);
     } catch (std::exception const& error) {

@@ -1,6 +1,5 @@
 // The element <accounts>, and what `clusterctl add accounts` does to it.
 #include "clusterd/features/data/machine/accounts/selection.hpp"
-#include "config/additions.hpp"
 #include "config/edit/accounts_edit.hpp"
 #include "config/parse.hpp"
 
@@ -55,11 +54,6 @@ TEST(AccountsElement, IdsMatterWhereFilesKeepTheirNumbers) {
     EXPECT_FALSE(needs_equal_ids("<data name='d' path='/srv/d' storage='copy'/>"));
     EXPECT_TRUE(needs_equal_ids("<data name='d' path='/srv/d' storage='copy' owners='numbers'/>"));
     EXPECT_TRUE(needs_equal_ids("<filesystem name='f' device='/dev/sdb' mount='/srv' type='ext4' protection='permit'/>"));
-}
-
-TEST(AccountsElement, ItWaitsUntilBothNodesAreUpgraded) {
-    EXPECT_FALSE(addition_after(Release::v0_3, cluster_with("")));
-    EXPECT_TRUE(addition_after(Release::v0_3, cluster_with("<accounts name='a' users='*'/>")));
 }
 
 }  // namespace

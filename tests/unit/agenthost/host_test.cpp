@@ -327,15 +327,6 @@ TEST_F(Host, ANewWorkerIsToldWhereAllStandsAndNothingOfBefore) {
     say(host::Hello{77});
     auto m = hear();
     ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
-    EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_fourth_format);
-    m = hear();
-    ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
-    EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_fifth_format);
-    m = hear();
-    ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
-    EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_sixth_format);
-    m = hear();
-    ASSERT_TRUE(m && std::holds_alternative<host::Pong>(*m));
     EXPECT_EQ(std::get<host::Pong>(*m).id, host::knows_seventh_format);
     m = hear();
     ASSERT_TRUE(m && std::holds_alternative<host::Welcome>(*m));

@@ -145,6 +145,7 @@ TEST(Clusterctl, StatusTellsASplitFromALostNode) {
         Slot slot;
         slot.incarnation = 7, slot.wall_ms = now;
         daemon.backend.shown.quorum.slots[1] = slot;
+        daemon.backend.shown.facts.peer_writes_slot = true;
     });
     EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: this node keeps running; beta is running, but all links are down"));
     EXPECT_THAT(all(), HasSubstr("Check the cables"));

@@ -18,6 +18,7 @@ inline Status well_status() {
     s.self = NodeIndex::a;
     s.role = Role::joined;
     s.decision = {7, 42};
+    s.facts.known = s.facts.has_state = s.facts.has_vote = true;
     s.term = 7;
     s.leader = NodeIndex::a;
     s.permit = PermitSource::joined;

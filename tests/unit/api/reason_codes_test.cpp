@@ -1,7 +1,6 @@
-// clusterctl acts on reason codes, passes them on as JSON and explains them. Only events of release 794f5ee are read by wording.
+// clusterctl acts on reason codes, passes them on as JSON and explains them.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/programs/clusterctl/client/event_meaning.hpp"
-#include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
 #include "clusterd/programs/clusterctl/text/why_text.hpp"
 #include "tests/unit/api/fake_daemon.hpp"
 #include "tests/unit/api/tool_process.hpp"
@@ -27,27 +26,6 @@ EventRecord coded_event(std::string kind, ReasonCode code, std::string message =
     EventRecord event = old_event(std::move(kind), std::move(message));
     event.code = reason_name(code);
     return event;
-}
-
-// The strings in the LegacyWording tests are those of 794f5ee. Do not reword them.
-TEST(LegacyWording, FencingFailsOnlyWithItsLastDevice) {
-    std::string const failure = "ipmi could not switch beta off: timed out";
-    EXPECT_FALSE(all_fence_devices_failed(old_event("fencing-failed", failure + "; the next device is tried")));
-    std::string const last = failure + "; tried again in 10 s. If beta is certainly off: clusterctl fence confirm beta";
-    EXPECT_TRUE(all_fence_devices_failed(old_event("fencing-failed", last)));
-    EXPECT_FALSE(all_fence_devices_failed(old_event("fencing", "beta is lost: ipmi is asked to switch it off")));
-}
-
-TEST(LegacyWording, TheResultOfPoweringOnIsRecognised) {
-    EXPECT_TRUE(is_power_on_result(old_event("fence-device", "ipmi has switched its node on")));
-    EXPECT_TRUE(is_power_on_result(old_event("fence-device", "ipmi could not switch its node on: timed out")));
-    EXPECT_FALSE(is_power_on_result(old_event("fence-device", "root lets beta be switched on")));
-    EXPECT_FALSE(is_power_on_result(old_event("fence-device", "ipmi answers again")));
-}
-
-TEST(LegacyWording, AWarningMentionsWholeNamesOnly) {
-    EXPECT_TRUE(legacy::mentions("beta could not start web-ip: eth0 isn't there", "web-ip"));
-    EXPECT_FALSE(legacy::mentions("beta could not start web-ip: eth0 isn't there", "web"));
 }
 
 TEST(EventMeaning, TheCodeDecidesWhateverTheWording) {

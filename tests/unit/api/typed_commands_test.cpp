@@ -92,7 +92,6 @@ TEST(TypedCommands, AWrongNameGetsASuggestionWithAndWithoutADaemon) {
     for (int const code : {5, 3}) {
         for (auto const& [typed, advice] : std::vector<std::pair<std::string, std::string>>{
                  {"start wbe", "Did you mean 'web'"},
-                 {"restart web-sever", "Did you mean 'web-server'"},
                  {"move web bta", "Did you mean 'beta'"},
                  {"why alhpa", "Did you mean 'alpha'"},
                  {"status 10.0.0.100", "the resource 'web-ip'"},
@@ -152,7 +151,6 @@ TEST(TypedCommands, EveryFailureIsOneJsonObject) {
              {"agent try htp", "usage"},
              {"move web", "refused"},
              {"plan move web", "refused"},
-             {"restart web", "refused"},
              {"failovers 7", "failed"},
              {"apply -", "failed"},
              {"status --socket " + shop.directory() + "/none", "no-daemon"},

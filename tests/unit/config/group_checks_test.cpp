@@ -1,5 +1,4 @@
 // The <health> and <hook> elements of a group, the attribute `with`, <api-address>, and GSS-TSIG.
-#include "config/additions.hpp"
 #include "config/advice/advice.hpp"
 #include "config/with_defaults.hpp"
 #include "typed_files.hpp"
@@ -72,11 +71,6 @@ TEST(GroupElements, CompanionsShareTheirPossibleNodes) {
     auto const spec = parse_config(cluster(groups), "f.xml").spec;
     ASSERT_TRUE(spec);
     EXPECT_EQ(spec->groups.at(1).possible, (std::array{false, true}));
-}
-
-TEST(GroupElements, AreRefusedWhileThePeerRunsTheFirstRelease) {
-    EXPECT_EQ(addition_after(Release::v0_1, group("<health type='load'/>")), "<health> directly in a <group> in line 5");
-    EXPECT_EQ(addition_after(Release::v0_1, group("<hook command='/x'/>")), "<hook> in line 5");
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 #include "config/text/interfaces.hpp"
 
 #include "clusterd/core/model/names.hpp"
-#include "config/additions.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {
@@ -76,16 +75,6 @@ TEST(AddressForEachSite, AGroupThatTheFirstReleaseAcceptedKeepsItsNode) {
     auto const spec = parse_config(group(addresses + "<dummy name='app' depends='a or b'/>"), "f.xml").spec;
     ASSERT_TRUE(spec);
     EXPECT_EQ(spec->groups[0].possible, (std::array<bool, 2>{true, false}));
-}
-
-TEST(FirstFormat, NewFormsOfInterfacesAndAddressesAreAdditions) {
-    std::string const named = "address='10.0.0.9/24' interface='eth0'";
-    EXPECT_FALSE(addition_after(Release::v0_1, group(floating(named + " possible='alpha'"))));
-    for (std::string const& resources :
-         {floating("address='10.0.0.9/24' interface='alpha=eth0 beta=ens18'"), floating("address='fe80::1/64' interface='eth0'"),
-          floating(named + " possible='alpha'", "a") + floating(named + " possible='beta'", "b"),
-          std::string("<route name='r' destination='10.0.0.0/24' source='10.0.0.9'/>")})
-        EXPECT_TRUE(addition_after(Release::v0_1, group(resources))) << resources;
 }
 
 }  // namespace

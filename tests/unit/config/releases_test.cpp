@@ -35,42 +35,38 @@ SchemaNames names_in_schema(std::string const& folder) {
 
 class Releases : public testing::Test {
 protected:
-    int first_with(std::string const& name) const {
-        auto const found = std::ranges::find_if(schemas_, [&name](SchemaNames const& each) { return each.contains(name); });
-        return static_cast<int>(found - schemas_.begin()) + 1;
-    }
+    Release first_with(std::string const& name) const { return oldest_.contains(name) ? oldest_peer : this_release; }
     void compare_attributes(std::string const& element, Release since, std::vector<Attribute> const& attributes) const {
-        EXPECT_EQ(static_cast<int>(since), first_with(element)) << element;
+        EXPECT_EQ(since, first_with(element)) << element;
         for (Attribute const& attribute : attributes) {
             std::string const name = element + " " + std::string(attribute.name);
             Release const own = std::max(since, attribute.since);
-            EXPECT_EQ(static_cast<int>(own), first_with(name)) << name;
+            EXPECT_EQ(own, first_with(name)) << name;
             if (name == "health type") continue;
+            // No descriptor can mark a new choice of an old attribute, so addition_after() would miss it.
             for (std::string_view const choice : attribute.choices)
-                EXPECT_EQ(static_cast<int>(std::max(own, release_of_value(element, attribute.name, choice))),
-                          first_with(name + "=" + std::string(choice)))
-                    << name << "=" << choice;
+                EXPECT_EQ(own, first_with(name + "=" + std::string(choice))) << name << "=" << choice;
         }
     }
 
-    std::vector<SchemaNames> const schemas_{names_in_schema("tests/compat/794f5ee"), names_in_schema("tests/compat/de73ad5"),
-                                            names_in_schema("tests/compat/c2d693d"), names_in_schema("tests/compat/bee3ae2"),
-                                            names_in_schema("tests/compat/16d93c3"), names_in_schema("tests/compat/e0fb0fd"),
-                                            names_in_schema("tests/compat/b9652a2"), names_in_schema("config")};
+    SchemaNames const oldest_ = names_in_schema("tests/compat/b9652a2");
 };
 
-TEST_F(Releases, EachElementAttributeAndChoiceIsAsOldAsTheFirstSchemaThatHasIt) {
-    // `this_release` rises with the first addition to the schema after a release.
-    std::size_t const newest = schemas_.size() - (schemas_.back() == schemas_[schemas_.size() - 2] ? 1 : 0);
-    ASSERT_EQ(newest, static_cast<std::size_t>(this_release));
+TEST_F(Releases, EachElementAndAttributeThatTheOldestPeerLacksIsMarked) {
     for (ElementInfo const& info : elements()) compare_attributes(std::string(info.name), info.since, info.attributes);
     for (TypeInfo const& type : resource_types()) compare_attributes(std::string(type.name), type.since, type.attributes);
     for (TypeInfo const& check : agents()) {
-        EXPECT_EQ(static_cast<int>(check.since), first_with("health type=" + std::string(check.name))) << check.name;
+        EXPECT_EQ(check.since, first_with("health type=" + std::string(check.name))) << check.name;
         for (Attribute const& attribute : check.attributes)
-            EXPECT_GE(static_cast<int>(std::max(check.since, attribute.since)), first_with("agent " + std::string(attribute.name)))
+            EXPECT_GE(std::max(check.since, attribute.since), first_with("agent " + std::string(attribute.name)))
                 << check.name << " " << attribute.name;
     }
+}
+
+TEST(Additions, OnlyAPartThatIsNewerThanTheReleaseIsNamed) {
+    std::string const xml = "\n<group name='g' order='listed'><dummy name='d'><health type='tcp' port='80'/></dummy></group>";
+    EXPECT_EQ(addition_after(oldest_peer, xml), std::nullopt);
+    EXPECT_EQ(addition_after(Release{6}, xml), "<group> in line 2");
 }
 
 Spec spec_with_resources(std::string const& resources) {

@@ -1,7 +1,6 @@
 // Lists of addresses, virtual MAC addresses, route types and virtual servers in a configuration.
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "config/additions.hpp"
 #include "config/builder/depends.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/virtual_servers.hpp"
@@ -114,18 +113,6 @@ TEST(RoutingConfiguration, MistakesAreNamed) {
         {balanced(server, "address='10.0.0.101' port='80'"), "nothing stops a node that hangs"}};
     for (auto const& [resources, message] : cases)
         EXPECT_THAT(test::told(parse_config(test::group(resources), "f.xml")), testing::HasSubstr(message)) << resources;
-}
-
-TEST(RoutingConfiguration, IsRefusedWhileThePeerRunsTheFirstRelease) {
-    for (char const* resource : {"<ip-address name='a' interface='e' address='10.0.0.1/24 10.0.0.2/24'/>",
-                                 "<ip-address name='a' interface='e' address='alpha=10.0.0.1/24 beta=10.1.0.1/24'/>",
-                                 "<ip-address name='a' interface='e' address='10.0.0.1/24' label='e:a'/>",
-                                 "<route name='r' destination='10.1.0.0/16' gateway='10.0.0.1 10.0.0.2'/>",
-                                 "<route name='r' destination='10.1.0.0/16' type='blackhole'/>"})
-        EXPECT_TRUE(addition_after(Release::v0_1, test::group(resource))) << resource;
-    EXPECT_FALSE(addition_after(
-        Release::v0_1,
-        test::group("<network-name name='n' dns-name='a.example' server='10.0.0.9' key-file='/k' address='10.0.0.1 10.0.0.2'/>")));
 }
 
 }  // namespace

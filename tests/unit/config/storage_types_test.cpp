@@ -1,5 +1,4 @@
 // The rules for volumes, the further filesystem types, containers and virtual machines.
-#include "config/additions.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {
@@ -53,12 +52,6 @@ TEST(StorageTypes, BadValuesAreExplained) {
     expect_error(group("<container name='c' engine='docker'/>"), "exactly one of");
     expect_error(group("<container name='c' engine='docker' image='a' options='--restart=always'/>"), "remove --restart");
     expect_no_problem(group("<container name='c' engine='podman' image='a:1' options='-v /a:/b' command='run -d'/>"));
-}
-
-TEST(StorageTypes, AreAdditionsToTheFirstFormat) {
-    EXPECT_TRUE(addition_after(Release::v0_1, group(permitted_volumes)));
-    EXPECT_TRUE(addition_after(Release::v0_1, group(mount_of("ext3", "/dev/sdc", "protection='permit'"))));
-    EXPECT_FALSE(addition_after(Release::v0_1, group(mount_of("xfs", "/dev/sdc", "protection='permit'"))));
 }
 
 }  // namespace

@@ -72,19 +72,6 @@ TEST_F(OddFiles, AFormerOwnerKeepsWhatItCouldNotSend) {
     remove_tree(AT_FDCWD, preserved[0], "");
 }
 
-TEST_F(OddFiles, AnOlderStandbyGetsNoNewFormat) {
-    before_call = [](char letter) {
-        if (letter == BeginCall::letter || letter == MomentCall::letter) throw Interrupted(no_open_series);
-    };
-    connect();
-    put(".clusterd-tmp-1", "data");
-    put("file", "data");
-    EXPECT_TRUE(send());
-    EXPECT_EQ(contents_of(copy), (Picture{{"file", "data"}}));
-    EXPECT_EQ(sender->uncopied().size(), 1U);
-    EXPECT_FALSE(fs::exists(base / "owner/app/copy-position") || fs::exists(base / "standby/app/copy-position"));
-}
-
 TEST_F(OddFiles, UnknownOwnersKeepTheirIdentityAndGoToNoOtherAccount) {
     if (::geteuid() != 0) GTEST_SKIP() << "needs root";
     EXPECT_THAT(receive_directory({.user = "no-such-account", .group = "#1"}), testing::IsEmpty());

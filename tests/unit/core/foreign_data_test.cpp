@@ -189,15 +189,15 @@ TEST(CopyCommands, AComparisonThatGivesUpLeavesAKnownDifference) {
     EXPECT_EQ(LastComparison::read(stored).differences, "");
 }
 
-TEST(CopyCommands, NewCommandsDoNotReachAnOlderNode) {
+TEST(CopyCommands, OrdersWaitForTheFirstSampleOfEachDriver) {
     ConfigPtr const config = replicated_config({}, false);
-    Report newer;
-    newer.copies["store"].state = {.role = CopyRole::replica, .takes_orders = true};
-    Report older;
-    older.copies["store"].state = {.role = CopyRole::primary};
-    EXPECT_TRUE(refusal_by_older_driver(config->spec, {&newer, &older}, true, {"", Verb::use, "store"}));
-    EXPECT_FALSE(refusal_by_older_driver(config->spec, {&newer, &older}, true, {"", Verb::discard, "store"}));
-    EXPECT_FALSE(refusal_by_older_driver(config->spec, {&newer, &newer}, true, {"", Verb::use, "store"}));
+    Report sampled;
+    sampled.copies["store"].state = {.role = CopyRole::replica, .takes_orders = true};
+    Report waiting;
+    waiting.copies["store"].state = {};
+    EXPECT_TRUE(refusal_without_reports(config->spec, {&sampled, &waiting}, true, {"", Verb::use, "store"}));
+    EXPECT_FALSE(refusal_without_reports(config->spec, {&sampled, &waiting}, true, {"", Verb::discard, "store"}));
+    EXPECT_FALSE(refusal_without_reports(config->spec, {&sampled, &sampled}, true, {"", Verb::use, "store"}));
 }
 
 TEST(ForeignData, RandomFaultsOverwriteNoRestoredData) {

@@ -200,9 +200,9 @@ TEST(LiveTiming, IsRefusedIfHeartbeatsAreTooSlowForIt) {
     EXPECT_TRUE(pair.uses(a, "wan"));
 }
 
-TEST(LiveChange, IsRefusedForAnOlderPeerAndForAShortPermitWithoutGate) {
+TEST(LiveChange, IsRefusedBeforeThePeersFactsAndForAShortPermitWithoutGate) {
     LivePair pair;
-    pair.tell({.peer_can_change = false});
+    pair.tell({.has_peers_facts = false});
     EXPECT_EQ(pair.apply(b, timed(pair.first(), 1, "wan")), Outcome::refused);
     EXPECT_EQ(pair.apply(b, without_disk(pair.first(), 2)), Outcome::refused);
     EXPECT_FALSE(pair.transition(a).in_progress());

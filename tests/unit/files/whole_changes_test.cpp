@@ -206,8 +206,8 @@ TEST(PackagedFiles, AreRecognisedByDpkgsChecksums) {
     EXPECT_THAT(packaged_files("/etc/dpkg", {"origins/debian", "origins/default"}), ElementsAre("origins/debian"));
 }
 
-// Version 0.3.0 sends no GreetCall.
-TEST_F(WholeChanges, ASwitchedLinkIsRefusedBesideAnOlderNode) {
+// The link is switched after the last GreetCall.
+TEST_F(WholeChanges, ASwitchedLinkIsRefusedUntilAComparisonHasJudgedIt) {
     fs::rename(tree(0), base + "/one");
     fs::create_symlink("one", tree(0));
     EXPECT_THAT(exchange(), IsEmpty());

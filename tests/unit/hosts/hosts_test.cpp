@@ -415,32 +415,15 @@ TEST_F(Scripted, WhatWasMeantForTheWorkerBeforeIsPassedOver) {
     EXPECT_TRUE(events.empty());
 }
 
-TEST_F(Scripted, AHostThatDoesNotKnowTheNewestFormatIsReported) {
-    std::vector<int> reports;
-    resource("one");
-    begin(guard);
-    hosts->on_old_host([&](int format) { reports.push_back(format); });
-    auto const hello = next<host::Hello>();
-    ASSERT_TRUE(hello);
-    guard.say(host::Welcome{hello->session});
-    guard.say(host::Pong{host::knows_fifth_format});
-    guard.say(host::Welcome{hello->session});
-    guard.say(host::Pong{host::knows_sixth_format});
-    guard.say(host::Welcome{hello->session});
-    guard.say(host::Changed{"one", {ResourceState::failed, "news", true}});
-    ASSERT_TRUE(answer(0, "one"));
-    EXPECT_EQ(reports, (std::vector{3, 5}));
-}
-
-TEST_F(Scripted, OnlyAnOlderHostSaysInWordsThatDataNeedsARepair) {
+TEST_F(Scripted, OnlyTheFlagSaysThatDataNeedsARepair) {
     resource("one");
     begin(guard);
     auto const hello = next<host::Hello>();
     ASSERT_TRUE(hello);
     std::uint64_t action = 0;
-    auto const needs_repair = [&](std::uint64_t format, host::State const& outcome) {
-        guard.say(host::Pong{format});
-        guard.say(host::Welcome{hello->session});
+    guard.say(host::Pong{host::knows_seventh_format});
+    guard.say(host::Welcome{hello->session});
+    auto const needs_repair = [&](host::State const& outcome) {
         act(++action, ActionKind::start, "one");
         auto asked = next<host::Action>();
         while (asked && asked->kind != ActionKind::start) guard.say(host::ActionDone{asked->ticket, "one", {}}), asked = next<host::Action>();
@@ -448,9 +431,8 @@ TEST_F(Scripted, OnlyAnOlderHostSaysInWordsThatDataNeedsARepair) {
         return answer(action, "one").value().needs_repair;
     };
     host::State const words{ResourceState::failed, "it is damaged; it needs a repair: clusterctl repair one", false};
-    EXPECT_TRUE(needs_repair(host::knows_sixth_format, words));
-    EXPECT_FALSE(needs_repair(host::knows_seventh_format, words));
-    EXPECT_TRUE(needs_repair(host::knows_seventh_format, {.state = ResourceState::failed, .message = "other words", .needs_repair = true}));
+    EXPECT_FALSE(needs_repair(words));
+    EXPECT_TRUE(needs_repair({.state = ResourceState::failed, .message = "other words", .needs_repair = true}));
 }
 
 TEST_F(Scripted, PermitsAreToldOnlyWhereAnAddressMayBeAnnounced) {

@@ -3,7 +3,6 @@
 
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/platform/loop/loop_asio.hpp"
-#include "clusterd/programs/worker/peer/mixed_versions.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -104,16 +103,6 @@ TEST_F(DutiesTest, ADatabaseServerWaitsTooButItsCallIsNeverLost) {
     EXPECT_THAT(results, testing::IsEmpty());
     EXPECT_FALSE(act(ActionKind::stop, "db"));
     EXPECT_THAT(results, testing::ElementsAre("db"));
-}
-
-TEST_F(DutiesTest, APeerWithoutDutiesGetsNoConfigurationThatNeedsThem) {
-    MixedVersions versions(NodeIndex::a, alpha.peer);
-    versions.peer_reads(Release::v0_2);
-    EXPECT_TRUE(versions.check_readable({}, "<cluster><group/></cluster>"));
-    EXPECT_FALSE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
-    EXPECT_FALSE(versions.check_readable({}, "<cluster><alert mail='a@b'/></cluster>"));
-    versions.peer_reads(Release::v0_3);
-    EXPECT_TRUE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
 }
 
 }  // namespace

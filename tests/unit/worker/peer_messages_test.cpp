@@ -1,6 +1,7 @@
-// The workers' text messages. Their bytes are those of release 0.1.0, because the peer may run it.
+// The workers' text messages. Their bytes are those of release 0.7.0, because the peer may run it.
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/programs/worker/peer/mixed_versions.hpp"
 #include "clusterd/wire/key_news.hpp"
 
@@ -23,14 +24,8 @@ TEST(PeerMessages, EveryTypeKeepsItsBytes) {
         std::string line;
     };
     std::vector<Case> const cases{
-        {PeerMessage::has_old_agent_hosts, "", "has old agent hosts"},
-        {PeerMessage::has_third_format_hosts, "", "has agent hosts of format 3"},
-        {PeerMessage::reads_fourth_format, "", "reads configuration format 4"},
-        {PeerMessage::reads_fifth_format, "", "reads configuration format 5"},
-        {PeerMessage::has_fifth_format_hosts, "", "has agent hosts of format 5"},
-        {PeerMessage::reads_sixth_format, "", "reads configuration format 6"},
-        {PeerMessage::has_seventh_defaults, "", "reads configuration format 7"},
-        {PeerMessage::reads_second_format, "", "reads configuration format 2"},
+        {PeerMessage::reads_seventh_format, "", "reads configuration format 7"},
+        {PeerMessage::has_one_behaviour, "", "has one behaviour"},
         {PeerMessage::lets_go, "", "lets go"},
         {PeerMessage::do_you_store, "", "do you store"},
         {PeerMessage::this_is_stored, "", "this is stored"},
@@ -83,102 +78,61 @@ TEST_F(PeerChannel, ALineReachesOnlyTheHandlerOfItsType) {
     EXPECT_THAT(reports, testing::ElementsAre("{}"));
 }
 
-TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
-    MixedVersions versions(NodeIndex::a, peer);
-    up = false;
-    versions.found_agent_hosts(NodeIndex::a, Release::v0_1);
-    EXPECT_THAT(sent, testing::IsEmpty());
-    up = true;
+class PeerRelease : public PeerChannel {
+protected:
+    std::vector<Finding> warnings() const {
+        Status status;
+        status.nodes[at(NodeIndex::b)].name = "beta";
+        versions.add_warnings(status);
+        return status.typed_warnings;
+    }
+    bool may_apply() const { return static_cast<bool>(versions.check_readable({}, "<cluster defaults='0.7'><group/></cluster>")); }
+
+    MixedVersions versions{NodeIndex::a, peer};
+};
+
+TEST_F(PeerRelease, TheAnnouncementsEndWithLetsGo) {
     versions.peer_connected();
-    EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "reads configuration format 4",
-                                           "reads configuration format 5", "reads configuration format 6",
-                                           "reads configuration format 7", "lets go"));
+    EXPECT_THAT(sent, testing::ElementsAre("reads configuration format 7", "has one behaviour", "lets go"));
 }
 
-TEST_F(PeerChannel, TheAttributesOfTheFifthFormatWaitForThePeer) {
-    for (std::string const element :
-         {"<group storage-timeout='1min'/>", "<redis reach='any'/>", "<data options='noexec'/>", "<data path='/a b'/>"}) {
-        MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_reads(Release::v0_4);
-        EXPECT_TRUE(versions.check_readable({}, "<cluster><filesystem options='noexec'/></cluster>"));
-        EXPECT_FALSE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
-        versions.peer_reads(Release::v0_5);
-        EXPECT_TRUE(versions.check_readable({}, "<cluster>" + element + "</cluster>")) << element;
-    }
-}
-
-TEST_F(PeerChannel, NewDefaultsWaitUntilBothNodesRunOnlyTheNewVersion) {
-    std::string const xml = "<cluster defaults='0.6'></cluster>";
-    Spec newer;
-    newer.defaults = Defaults::v0_6;
-    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
-        up = true;
-        MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_reads(Release::v0_5);
-        EXPECT_FALSE(versions.check_readable({}, xml));
-        versions.peer_reads(Release::v0_6);
-        EXPECT_TRUE(versions.check_readable({}, xml));
-        versions.found_agent_hosts(node, Release::v0_5);
-        EXPECT_FALSE(versions.check_readable({}, xml));
-        EXPECT_TRUE(versions.check_readable({}, "<cluster description='defaults'></cluster>"));
-        up = false;
-        EXPECT_FALSE(versions.check_live_change({}, newer, false));
-        EXPECT_TRUE(versions.check_live_change(newer, newer, false));
-    }
-}
-
-TEST_F(PeerChannel, SeventhDefaultsWaitForThePeer) {
-    up = true;
-    MixedVersions versions(NodeIndex::a, peer);
-    versions.peer_reads(Release::v0_6);
-    EXPECT_FALSE(versions.check_readable({}, "<cluster defaults='0.7'/>"));
+TEST_F(PeerRelease, IsKnownOnlyDuringTheSessionThatAnnouncedIt) {
+    versions.peer_connected();
+    EXPECT_FALSE(versions.peer_reads_marker());
     versions.peer_reads(Release::v0_7);
-    EXPECT_TRUE(versions.check_readable({}, "<cluster defaults='0.7'/>"));
-}
-
-TEST_F(PeerChannel, DataWaitsForThePeerAndForTheAgentHostsOfBothNodes) {
-    std::string const plain = "<cluster><group><redis/></group></cluster>";
-    std::string const with_data = "<cluster><group><redis/><data/></group></cluster>";
-    std::string const with_mirror = "<cluster><group><redis/><mirror/></group></cluster>";
-    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
-        MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_reads(Release::v0_3);
-        EXPECT_TRUE(versions.check_readable({}, plain));
-        EXPECT_FALSE(versions.check_readable({}, with_data));
-        EXPECT_FALSE(versions.check_readable({}, with_mirror));
-        versions.peer_reads(Release::v0_4);
-        versions.peer_reads(Release::v0_3);
-        EXPECT_TRUE(versions.check_readable({}, with_data));
-        versions.found_agent_hosts(node, Release::v0_3);
-        EXPECT_FALSE(versions.check_readable({}, with_data));
-        EXPECT_TRUE(versions.check_readable({}, "<cluster><group><files/></group></cluster>"));
-    }
-    EXPECT_THAT(sent, testing::ElementsAre("has agent hosts of format 3"));
-}
-
-TEST_F(PeerChannel, UdpPortsAndAServicesProcessCheckWaitForTheUpgrade) {
-    for (std::string const resource : {"<process udp-ports='1194'/>", "<service><health type='process'/></service>",
-                                       "<container former-unit='a.service'/>", "<container former-restart='always'/>"}) {
-        std::string const xml = "<cluster><group>" + resource + "</group></cluster>";
-        MixedVersions versions(NodeIndex::a, peer);
-        versions.peer_reads(Release::v0_3);
-        EXPECT_FALSE(versions.check_readable({}, xml));
-        versions.peer_reads(Release::v0_4);
-        EXPECT_TRUE(versions.check_readable({}, xml));
-    }
-}
-
-TEST_F(PeerChannel, ThePeersOldAgentHostsAreForgottenWhenItReconnects) {
-    MixedVersions versions(NodeIndex::a, peer);
-    versions.found_agent_hosts(NodeIndex::b, Release::v0_1);
-    EXPECT_THAT(sent, testing::IsEmpty());
-    Status before;
-    versions.add_warnings(before);
-    EXPECT_EQ(before.warnings.size(), 1U);
+    EXPECT_TRUE(versions.peer_reads_marker());
+    EXPECT_FALSE(versions.peer_has_one_behaviour());
+    versions.peer_reads(Release::v0_8);
+    versions.peer_reads(Release::v0_7);
+    EXPECT_TRUE(versions.peer_reads_marker() && versions.peer_has_one_behaviour());
+    up = false;
+    EXPECT_FALSE(versions.peer_reads_marker() || versions.peer_has_one_behaviour());
+    up = true;
     versions.peer_connected();
-    Status after;
-    versions.add_warnings(after);
-    EXPECT_THAT(after.warnings, testing::IsEmpty());
+    EXPECT_FALSE(versions.peer_reads_marker() || versions.peer_has_one_behaviour());
+}
+
+TEST_F(PeerRelease, APeerBefore070IsNamedAndGetsNoConfiguration) {
+    versions.peer_connected();
+    versions.peer_has_announced_all();
+    ASSERT_EQ(warnings().size(), 1U);
+    EXPECT_EQ(warnings()[0].cause, Cause::peer_too_old);
+    EXPECT_THAT(warnings()[0].line(), testing::HasSubstr("Upgrade clusterd on beta too"));
+    EXPECT_FALSE(may_apply());
+    up = false;
+    EXPECT_TRUE(warnings().empty());
+    EXPECT_TRUE(may_apply());
+}
+
+TEST_F(PeerRelease, APeerOf070IsNeverCalledTooOld) {
+    versions.peer_has_announced_all();  // The peer was too old in its last session.
+    versions.peer_connected();
+    EXPECT_TRUE(warnings().empty());
+    EXPECT_TRUE(may_apply());
+    versions.peer_reads(Release::v0_7);
+    versions.peer_has_announced_all();
+    EXPECT_TRUE(warnings().empty());
+    EXPECT_TRUE(may_apply());
 }
 
 }  // namespace

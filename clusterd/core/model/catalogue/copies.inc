@@ -253,12 +253,6 @@ REASON(copy_not_reported, "resource node",
        "The node has just joined, or its resource driver is restarting.",
        "Run the command again.")
 
-REASON(copy_command_needs_upgrade, "node",
-       "{node} uses the resource drivers of version 0.2.0, which do not know this command. Upgrade {node}, and run 'systemctl "
-       "restart clusterd' there",
-       "The drivers of the previous version keep running after an upgrade in place.",
-       "Upgrade and restart one node at a time.")
-
 REASON(comparison_needs_both_servers, "resource",
        "the copies of {resource} can be compared only while the primary runs and the other copy is a current or preserved "
        "replica",

@@ -3,10 +3,10 @@ REASON(live_change_needs_peer, "peer",
        "{peer} is not joined. Both nodes must be joined to change <timing>, the links or <quorum>",
        "Both nodes must store each step of such a change. Otherwise they could disagree about when a takeover is safe.",
        "Start clusterd on the other node, and try again when 'clusterctl status' shows that both nodes are joined.")
-REASON(live_change_needs_upgrade, "peer",
-       "{peer} runs an older clusterd, which cannot make this change while the cluster is running. Upgrade {peer} first",
-       "Version 0.1.0 keeps its timing and its links for as long as the cluster exists, and can only replace a quorum disk.",
-       "Upgrade the other node, and apply the configuration again.")
+REASON(live_change_needs_facts, "peer",
+       "{peer} has not yet reported whether it can follow a change of <timing>, the links or <quorum>. Try again in a moment",
+       "Each node reports the state of its address firewall and of its links when the sync channel connects.",
+       "If the refusal lasts, check in 'clusterctl status' that the sync channel is connected.")
 REASON(short_permit_needs_gate, "node",
        "a permit shorter than 3 s needs the address firewall (nftables), which is not available on {node}. Install nftables on "
        "{node} and restart clusterd there, or keep a permit of at least 3 s",

@@ -156,9 +156,7 @@ private:
     }
 
     void ask_driver(std::string const& resource, std::string const& verb, DutyReply const& reply) {
-        if (!servers_[resource].takes_orders)
-            return reply(
-                Error{"the resource's driver has not reported, or is of an older version. After an upgrade, restart clusterd"});
+        if (!servers_[resource].takes_orders) return reply(Error{"the resource's driver has not reported yet"});
         std::list<Asked>& queue = asked_[resource];
         if (queue.size() >= most_server_requests) return reply(Error{"too many requests are waiting for the server"});
         std::string const id = fmt::format("{} ", ++last_id_);

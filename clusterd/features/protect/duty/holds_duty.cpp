@@ -1,6 +1,5 @@
 #include "clusterd/features/protect/duty/holds_duty.hpp"
 
-#include "clusterd/adapters/hosts/hosts.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -34,13 +33,6 @@ ResourceSpec const* service_with_older_protection(GroupSpec const& group) {
     return has_state && service != group.resources.end() ? &*service : nullptr;
 }
 
-bool uses_habits(GroupSpec const& group) {
-    return std::ranges::any_of(group.resources, [](ResourceSpec const& each) {
-        return can_be_held(each) || attribute_is(each, "seal", "yes") ||
-               std::ranges::any_of(each.health, [](HealthSpec const& check) { return check.attributes.contains("patience"); });
-    });
-}
-
 void log_about_unit(std::string const& unit, std::string const& text) {
     std::vector<std::string> fields{"MESSAGE=" + text, "OBJECT_SYSTEMD_UNIT=" + unit, "PRIORITY=5",
                                     "SYSLOG_IDENTIFIER=clusterd-units"};
@@ -70,14 +62,6 @@ public:
         }
         publish(std::move(held));
         post_.report(std::move(findings));
-    }
-
-    void complete(Status& status) const override {
-        if (!context_.hosts.has_host_of_fourth_format() || std::ranges::none_of(context_.node.spec().groups, uses_habits)) return;
-        status.warn(
-            Cause::restart_needed,
-            own_name() + " still uses the resource drivers of the previous version, which ignore manual-stop, seal and patience.",
-            "Run 'systemctl restart clusterd' on " + own_name() + ". The restart moves the node's groups to the other node.");
     }
 
     // A restart of clusterd keeps the holds, and a reboot ends them.

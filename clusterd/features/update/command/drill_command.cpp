@@ -110,9 +110,8 @@ int run_drill(Options const& options, DrillRequest const& asked) {
     ops::Order order = order_from(options, asked.group);
     if (asked.force) order.force = true;
     order.wait_ms = to_ms(options.timeout);
-    auto const begun = asked.hard ? ask_operations(daemon, "hard-drill", order) : try_operations(daemon, "drill", order);
-    ops::Operation const drill = begun ? follow_drill(daemon, options, *begun, pair.spec.timing.permit)
-                                       : run_for_old_daemon(daemon, options, "drill", order);
+    ops::Operation const begun = ask_operations(daemon, asked.hard ? "hard-drill" : "drill", order);
+    ops::Operation const drill = follow_drill(daemon, options, begun, pair.spec.timing.permit);
     if (!options.json)
         for (ops::Move const& leg : drill.moves) print_leg(daemon, leg);
     if (drill.state != ops::State::done) throw failure_of(drill);

@@ -89,13 +89,6 @@ ops::Order order_from(Options const& options, std::string const& target) {
     return std::move(*order);
 }
 
-std::optional<ops::Operation> try_operations(Daemon& daemon, std::string const& verb, ops::Order const& order) {
-    Reply const reply = try_duty(daemon, "operations/" + verb, ops::order_json(order));
-    if (reply.status == 404) return std::nullopt;
-    if (!reply.ok()) throw failure_of(reply);
-    return operation_in(reply.body);
-}
-
 ops::Operation ask_operations(Daemon& daemon, std::string const& verb, ops::Order const& order) {
     return operation_in(ask_duty(daemon, "operations/" + verb, ops::order_json(order)));
 }

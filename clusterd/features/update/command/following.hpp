@@ -20,8 +20,6 @@ struct PairSnapshot {
 };
 
 ops::Order order_from(Options const& options, std::string const& target = {});
-// Returns nothing if the daemon is too old for operations.
-std::optional<ops::Operation> try_operations(Daemon& daemon, std::string const& verb, ops::Order const& order);
 ops::Operation ask_operations(Daemon& daemon, std::string const& verb, ops::Order const& order);
 
 struct Following {
@@ -36,8 +34,5 @@ ops::Operation follow_operation(Daemon& daemon, Options const& options, ops::Ope
 
 // Of an operation that is neither running nor done. It has the JSON of a command's outcome.
 Stop failure_of(ops::Operation const& operation);
-
-// Runs the steps in this process instead, for the daemon of a version without operations.
-ops::Operation run_for_old_daemon(Daemon& daemon, Options const& options, std::string const& verb, ops::Order const& order);
 
 }  // namespace clusterd::tool

@@ -54,7 +54,7 @@ std::set<std::string> failovers_of_drills(Options const& options) {
     Daemon daemon(options.socket);
     std::set<std::string> ids;
     auto const all = ops::read_operations(try_duty(daemon, "operations/list").body);
-    if (!all) return ids;  // An older daemon has no operations.
+    if (!all) return ids;
     for (ops::Operation const& each : *all)
         for (ops::Move const& move : each.moves)
             if (each.kind == ops::Kind::drill) ids.insert(move.failover);

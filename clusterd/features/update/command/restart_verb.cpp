@@ -19,9 +19,8 @@ int restart_by_name(Options const& options, std::string const& name, bool rollin
     auto const enough = [&](ops::Operation const& now) {
         return options.no_wait && (rolling || (now.steps[now.step].kind == ops::StepKind::start && !now.command.empty()));
     };
-    auto const begun = try_operations(daemon, "restart", order);
-    ops::Operation const restart = begun ? follow_operation(daemon, options, *begun, {.timeout = options.timeout, .enough = enough})
-                                         : run_for_old_daemon(daemon, options, "restart", order);
+    ops::Operation const begun = ask_operations(daemon, "restart", order);
+    ops::Operation const restart = follow_operation(daemon, options, begun, {.timeout = options.timeout, .enough = enough});
     if (restart.state > ops::State::done) throw failure_of(restart);
     std::string const message = options.no_wait ? name + (rolling ? " is being restarted" : " is being started") : restart.message;
     std::string const json = outcome_json(rolling ? restart.id : restart.command, options.no_wait ? "running" : "done", message);

@@ -2,7 +2,6 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
-#include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
 
 namespace clusterd::tool {
 namespace {
@@ -19,13 +18,11 @@ bool has_reason(EventRecord const& event, ReasonCode code) {
 
 bool all_fence_devices_failed(EventRecord const& event) {
     if (!has_kind(event, EventKind::fencing_failed)) return false;
-    if (event.code.empty()) return !legacy::announces_next_fence_device(event.message);
     return !has_reason(event, ReasonCode::fence_trying_next_device);
 }
 
 bool is_power_on_result(EventRecord const& event) {
     if (!has_kind(event, EventKind::fence_device)) return false;
-    if (event.code.empty()) return legacy::is_power_on_result(event.message);
     return has_reason(event, ReasonCode::fence_powered_on) || has_reason(event, ReasonCode::fence_power_on_failed);
 }
 

@@ -1,6 +1,6 @@
 // The distinctions between events of one kind that clusterctl acts on.
 //
-// They are made by the event's reason code. An event without a code is from release 794f5ee: see legacy_wording.hpp.
+// They are made by the event's reason code.
 #pragma once
 
 #include "clusterd/wire/api.hpp"

@@ -7,15 +7,6 @@
 namespace clusterd::tool {
 namespace {
 
-// A daemon of the first release reports no facts. These can be estimated from its status.
-void estimate_facts(Status& s, std::int64_t now_ms) {
-    constexpr std::int64_t fresh = 10'000, margin = 500;
-    auto const& slot = s.quorum.slots[at(other(s.self))];
-    std::int64_t const heard = last_heartbeat_ms(s.nodes[at(other(s.self))]);
-    s.facts.has_state = s.facts.has_vote = s.decision.exists();
-    s.facts.peer_writes_slot = slot && (heard < 0 || heard > margin) && slot->wall_ms > now_ms - (heard < 0 ? fresh : std::min(fresh, heard - margin));
-}
-
 // Since then at the latest everything is as it is now.
 std::int64_t last_change(Status const& s) {
     std::int64_t last = s.role_since_wall_ms;
@@ -55,11 +46,7 @@ Concern concern_of(Finding finding) {
 }  // namespace
 
 Diagnosis diagnosis_at(Status const& s, std::int64_t now_ms) {
-    auto const time_text = [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); };
-    if (s.facts.known) return diagnose(s, time_text);
-    Status estimated = s;
-    estimate_facts(estimated, now_ms);
-    return diagnose(estimated, time_text);
+    return diagnose(s, [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); });
 }
 
 std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {

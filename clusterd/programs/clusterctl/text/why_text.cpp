@@ -4,7 +4,6 @@
 #include "clusterd/programs/clusterctl/text/why_record.hpp"
 #include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/rfc3339.hpp"
-#include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
 #include "clusterd/core/model/causes.hpp"
 #include "clusterd/wire/check_state.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
@@ -95,7 +94,7 @@ bool involves_node(EventRecord const& e, std::string const& node) {
 // The daemon's warnings name no node, so the cause decides whether they are shown for a node.
 bool is_about_a_machine(Cause cause) {
     using enum Cause;
-    constexpr std::array causes{only_vote, fence_device, standby_not_ready, cpu_starved, clock_rate, stray_found, restart_needed};
+    constexpr std::array causes{only_vote, fence_device, standby_not_ready, cpu_starved, clock_rate, stray_found, peer_too_old};
     return std::ranges::count(causes, cause) > 0;
 }
 
@@ -106,7 +105,6 @@ bool may_concern_any_group(Cause cause) {
 // `group`: the subject, or the group of the resource that is the subject; null for a node.
 bool about(Status const& s, Finding const& f, std::string const& name, GroupStatus const* group) {
     bool const has_subject = !f.node.empty() || !f.group.empty();
-    if (!s.facts.known && !has_subject && legacy::mentions(f.message, name)) return true;
     bool const of_pair = !ranks_before(Cause::outdated_replica, f.cause) || f.cause == Cause::quorum_forced;
     if (!group) return f.node == name || (!has_subject && of_pair) || (f.node.empty() && is_about_a_machine(f.cause));
     if (!has_subject && may_concern_any_group(f.cause)) return true;

@@ -21,9 +21,6 @@ WorkerApi::WorkerApi(NodeIndex self, std::string socket_path, Uses const& uses)
 
 void WorkerApi::submit(Command command) {
     if (command.config) return uses_.config_changes.apply(command);
-    if (command.for_ms == persistent_maintenance_ms)
-        if (auto const known = uses_.versions.check_known(uses_.node.spec(), Release::v0_7, "a persistent maintenance"); !known)
-            return server_.command_update({command.id, Outcome::refused, "nothing was changed: " + known.error()});
     uses_.queue.dispatch(event::CommandGiven{std::move(command)});
 }
 

@@ -30,7 +30,6 @@ public:
         KeyChange& key_change;
         StatusReport const& report;
         Duties& duties;
-        MixedVersions const& versions;
     };
     // Listens immediately. Throws std::runtime_error if the socket cannot be created.
     WorkerApi(NodeIndex self, std::string socket_path, Uses const& uses);

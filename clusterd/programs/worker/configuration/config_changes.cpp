@@ -17,8 +17,7 @@ void ConfigChanges::apply(Command const& command) {
 }
 
 void ConfigChanges::parsed(Command command, Result<ConfigPtr> const& config) {
-    Result<Done> usable = config ? uses_.versions.check_readable(uses_.node.spec(), (*config)->xml) : config.failure();
-    if (usable) usable = uses_.versions.check_live_change(uses_.node.spec(), (*config)->spec, command.confirm_ms > 0);
+    Result<Done> const usable = config ? uses_.versions.check_readable(uses_.node.spec(), (*config)->xml) : config.failure();
     if (!usable) return refused_({command.id, Outcome::refused, "nothing was changed: " + usable.error()});
     command.config = *config;
     check_data_change({uses_.duties, uses_.self, uses_.node.spec()}, command, [this, command](Result<Done> const& safe) {

@@ -105,7 +105,7 @@ void LiveLinks::exchange_facts() {
     if (in_use_.changing) test_timer_ = uses_.loop.at(uses_.loop.now().mono + link_test_interval, [this] { exchange_facts(); });
     auto const peer_says = [this](std::string_view word) { return received_ && received_->find(word) != std::string::npos; };
     event::ChangeFacts facts;
-    facts.peer_can_change = received_.has_value();
+    facts.has_peers_facts = received_.has_value();
     facts.lacks_gate[at(self_)] = uses_.enforcement.relies_on_lifetimes();
     facts.lacks_gate[at(other(self_))] = peer_says(no_gate_word);
     std::string words(facts.lacks_gate[at(self_)] ? no_gate_word : "");

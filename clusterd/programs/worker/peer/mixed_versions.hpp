@@ -1,4 +1,4 @@
-// Knows which parts of the pair still run an earlier release during an upgrade, and refuses a configuration that they cannot read.
+// Knows which release the peer runs during an upgrade, and refuses a configuration that the peer cannot read.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
@@ -6,8 +6,7 @@
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 #include "config/release.hpp"
 
-#include <algorithm>
-#include <array>
+#include <optional>
 #include <string>
 
 namespace clusterd {
@@ -16,27 +15,28 @@ class MixedVersions {
 public:
     MixedVersions(NodeIndex self, PeerMessages const& peer) : self_(self), peer_(peer) {}
 
-    // Forgets what the peer reported in its last session, and sends this node's capabilities.
+    // Forgets what the peer announced in its last session, and sends this node's announcements.
     void peer_connected();
-    void peer_reads(Release release) { peer_release_ = std::max(peer_release_, release); }
-    // Agent hosts survive an upgrade in place, so they can be older than the worker. They count as 0.1, 0.3 or 0.5.
-    void found_agent_hosts(NodeIndex node, Release release);
+    void peer_reads(Release release);
+    // Every release ends its announcements with PeerMessage::lets_go. Until then, a missing announcement proves nothing.
+    void peer_has_announced_all() { has_announced_all_ = true; }
+
+    // The peer is connected, and has announced version 0.7.0 or a newer one.
+    bool peer_reads_marker() const { return peer_.connected() && peer_release_ >= Release::v0_7; }
+    // The peer is connected, and has announced a version that is newer than 0.7.0.
+    bool peer_has_one_behaviour() const { return peer_.connected() && peer_release_ >= Release::v0_8; }
 
     // `spec` is the active configuration, and `xml` is the valid one that is to replace it.
     Result<Done> check_readable(Spec const& spec, std::string const& xml) const;
-    // `release` has introduced `addition`.
-    Result<Done> check_known(Spec const& spec, Release release, std::string const& addition) const;
-    // An older leader would refuse such a change without saying that an upgrade helps.
-    Result<Done> check_live_change(Spec const& active, Spec const& next, bool on_trial) const;
     void add_warnings(Status& status) const;
 
 private:
-    void announce_own_hosts() const;
+    bool peer_is_too_old() const { return peer_.connected() && has_announced_all_ && !peer_release_; }
 
     NodeIndex self_;
     PeerMessages const& peer_;
-    Release peer_release_ = Release::v0_1;
-    std::array<Release, 2> hosts_{this_release, this_release};  // By node.
+    std::optional<Release> peer_release_;  // The newest release that the peer has announced in this session.
+    bool has_announced_all_ = false;
 };
 
 }  // namespace clusterd

@@ -16,8 +16,6 @@ struct PeerKeyword {
 };
 
 constexpr auto peer_keywords = std::to_array<PeerKeyword>({
-    {PeerMessage::has_old_agent_hosts, "has old agent hosts", PeerPayload::none},
-    {PeerMessage::reads_second_format, "reads configuration format 2", PeerPayload::none},
     {PeerMessage::lets_go, "lets go", PeerPayload::none},
     {PeerMessage::do_you_store, "do you store", PeerPayload::none},
     {PeerMessage::this_is_stored, "this is stored", PeerPayload::none},
@@ -36,12 +34,8 @@ constexpr auto peer_keywords = std::to_array<PeerKeyword>({
     {PeerMessage::revisions_known, "revisions-known", PeerPayload::follows},
     {PeerMessage::revisions_more, "revisions-more", PeerPayload::none},
     {PeerMessage::revision, "revision", PeerPayload::follows},
-    {PeerMessage::has_third_format_hosts, "has agent hosts of format 3", PeerPayload::none},
-    {PeerMessage::reads_fourth_format, "reads configuration format 4", PeerPayload::none},
-    {PeerMessage::reads_fifth_format, "reads configuration format 5", PeerPayload::none},
-    {PeerMessage::has_fifth_format_hosts, "has agent hosts of format 5", PeerPayload::none},
-    {PeerMessage::reads_sixth_format, "reads configuration format 6", PeerPayload::none},
-    {PeerMessage::has_seventh_defaults, "reads configuration format 7", PeerPayload::none},
+    {PeerMessage::reads_seventh_format, "reads configuration format 7", PeerPayload::none},
+    {PeerMessage::has_one_behaviour, "has one behaviour", PeerPayload::none},
     {PeerMessage::reach, "reach", PeerPayload::follows},
     {PeerMessage::duty, "duty", PeerPayload::follows},
 });

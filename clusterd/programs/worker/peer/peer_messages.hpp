@@ -12,35 +12,29 @@
 namespace clusterd {
 
 enum class PeerMessage {
-    has_old_agent_hosts,  // Agent hosts of version 0.1.0 have survived an upgrade in place.
-    reads_second_format,  // Each format is that of the release with its number. See config/additions.hpp.
-    lets_go,              // See event::PeerLetsGo.
-    do_you_store,         // See Word in events.hpp.
-    this_is_stored,       // See Word in events.hpp.
-    macs,                 // The MAC addresses of the sender's interfaces.
-    own_addresses,        // The sender's IP addresses, without the floating ones.
-    wants_connections,    // See client_connections.hpp.
-    connections,          // See adapters/connections/connection_list.hpp.
-    readiness_request,    // See standby.hpp.
+    lets_go,            // See event::PeerLetsGo.
+    do_you_store,       // See Word in events.hpp.
+    this_is_stored,     // See Word in events.hpp.
+    macs,               // The MAC addresses of the sender's interfaces.
+    own_addresses,      // The sender's IP addresses, without the floating ones.
+    wants_connections,  // See client_connections.hpp.
+    connections,        // See adapters/connections/connection_list.hpp.
+    readiness_request,  // See standby.hpp.
     readiness,
     key_news,  // See wire/key_news.hpp.
     new_key,
     quorum_disk_request,  // See next_disk.hpp.
     quorum_disk_result,
-    change_facts,     // See live_links.hpp. Version 0.1.0 never sends it.
+    change_facts,     // See live_links.hpp.
     client_answer,    // See client_watch.hpp.
     revisions_known,  // See revisions.hpp.
     revisions_more,
     revision,
-    has_third_format_hosts,  // Agent hosts of version 0.2.0 or 0.3.0 have survived an upgrade in place.
-    reads_fourth_format,
-    reads_fifth_format,
-    has_fifth_format_hosts,  // Agent hosts of version 0.4.0 or 0.5.0 have survived an upgrade in place.
-    reads_sixth_format,      // See config/default_sets.hpp.
-    has_seventh_defaults,    // It also keeps a persistent maintenance.
-    reach,                   // See wire/reach_message.hpp.
-    duty,                    // See wire/duty_message.hpp.
-    event,                   // An entry of the event log as JSON. It has no keyword, so an unknown line also has this type.
+    reads_seventh_format,  // The sender has version 0.7.0 or a newer one. See mixed_versions.hpp.
+    has_one_behaviour,     // The sender is newer than version 0.7.0.
+    reach,                 // See wire/reach_message.hpp.
+    duty,                  // See wire/duty_message.hpp.
+    event,                 // An entry of the event log as JSON. It has no keyword, so an unknown line also has this type.
 };
 
 // Refers to the line that it was read from.

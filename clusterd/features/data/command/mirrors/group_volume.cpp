@@ -70,7 +70,7 @@ void require_volume_place(procedures::MachinePair& pair, std::string const& plac
 std::string obstacle_to_volume(procedures::MachinePair& pair, std::string const& place) {
     auto const failure = pair.attempt([&] {
         for (auto const& node : pair.nodes) {
-            require_mirror_files(*node);
+            require_drbd(*node);
             if (place.empty()) node->perform(trial_in(place, mirror_file_unit));
         }
         MirrorTools(pair).require_installable(pair);
@@ -107,7 +107,7 @@ VolumePlan plan_volume(DaemonPair& pair, VolumeOptions const& requested) {
     mirror.place = requested.place;
     mirror.volume_bytes = rounded_up(requested.bytes, mirror_file_unit);
     MirrorSurvey const survey{std::nullopt, pair.nodes[0]->status(), parsed_configuration(pair.nodes[0]->configuration())};
-    for (auto const& node : pair.nodes) require_mirror_files(*node);
+    for (auto const& node : pair.nodes) require_drbd(*node);
     MirrorPlan plan = plan_mirror(pair, survey, mirror);
     bool const is_disk = requested.place.starts_with("/dev/");
     std::int64_t const bytes = is_disk ? plan.bytes : mirror.volume_bytes;

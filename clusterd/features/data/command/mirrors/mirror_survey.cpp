@@ -44,9 +44,8 @@ std::string MirrorSurvey::drbd_name(std::string const& name) const {
     return name;
 }
 
-void require_mirror_files(procedures::Machine& node) {
-    if (!node.perform(procedures::ReadMirror{"any"}).has_file.has_value())
-        throw mirror_refusal(fmt::format("clusterd on {} is too old for this command. Upgrade both nodes first", node.name));
+void require_drbd(procedures::Machine& node) {
+    node.perform(procedures::ReadMirror{"any"});
 }
 
 Stop mirror_refusal(std::string const& why) {

@@ -31,8 +31,8 @@ struct MirrorSurvey {
 // It first ends an unfinished procedure.
 MirrorSurvey survey_mirrors(DaemonPair& pair, MirrorConsent const& consent);
 
-// Refuses a node without DRBD, and one whose version can neither keep a mirror in a file nor enlarge one.
-void require_mirror_files(procedures::Machine& node);
+// Refuses a node without DRBD.
+void require_drbd(procedures::Machine& node);
 
 Stop mirror_refusal(std::string const& why);
 // For example "/dev/vdb on alpha (64.0 MiB) holds ext4".

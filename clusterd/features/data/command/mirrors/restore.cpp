@@ -41,7 +41,7 @@ public:
         record.node_id = survivor().record->for_peer().node_id;
         record.file_bytes = survivor().record->file_bytes;
         if (record.has_own_volume()) record.volume_bytes = std::max(record.volume_bytes, survivor().record->volume_bytes);
-        if (record.file_bytes) require_mirror_files(pair_.node(survey_.name(target_)));
+        if (record.file_bytes) require_drbd(pair_.node(survey_.name(target_)));
         if (record.file_bytes && !path.empty())
             throw mirror_refusal(fmt::format("the mirror {} is in the file {} on each node. Leave out --disk", name_, record.disk));
         if (!path.empty()) record.disk = path;

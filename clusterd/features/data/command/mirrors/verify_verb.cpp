@@ -22,9 +22,7 @@ public:
         : terminal_(options, true), nodes_{status.nodes[0].name, status.nodes[1].name}, mirror_(std::move(mirror)) {}
 
     void run() {
-        for (std::string const& node : nodes_)
-            if (!ask(node, MirrorStep::look).missing_packages.has_value())
-                throw mirror_refusal(fmt::format("clusterd on {} is too old to verify a mirror. Upgrade both nodes first", node));
+        for (std::string const& node : nodes_) ask(node, MirrorStep::look);
         if (!progress().is_running) {
             for (std::string const& node : nodes_) ask(node, MirrorStep::expect_verification);
             ask(nodes_[0], MirrorStep::verify);

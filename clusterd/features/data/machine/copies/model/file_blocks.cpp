@@ -49,11 +49,10 @@ BlockDigests::BlockDigests(std::string_view packed) {
     for (auto const& [start, piece] : pieces_) count_ += piece.size();
 }
 
-std::string BlockDigests::packed(PeerVersion reader) const {
+std::string BlockDigests::packed() const {
     wire::Writer out;
     std::uint64_t next = 0;
     for (auto const& [offset, piece] : pieces_) {
-        for (; reader == PeerVersion::without_history && next < offset; next += block_size) out.u64(0);
         if (next < offset) out.u64(2 * (offset - next) / block_size);
         for (std::uint64_t const digest : piece) out.u64(digest);
         next = offset + piece.size() * block_size;

@@ -11,7 +11,7 @@ public:
     BlockDigests() = default;
     explicit BlockDigests(std::string_view packed);
     // Eight bytes for each block. An even number stands for half as many blocks of zeros, and 0 for one.
-    std::string packed(PeerVersion reader) const;
+    std::string packed() const;
     std::uint64_t count() const { return count_; }
 
 private:

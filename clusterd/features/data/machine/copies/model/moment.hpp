@@ -17,12 +17,6 @@ inline constexpr std::size_t longest_record = 1U << 20U;
 inline constexpr std::size_t longest_copied_path = 8192;
 inline constexpr std::uint64_t largest_file_size = (std::uint64_t{1} << 44U) - block_size;  // As on ext4.
 
-// Version 0.4.0 has no history. It also refuses some names, and data far into a sparse file.
-enum class PeerVersion : std::uint8_t { without_history, current };
-// It answers a BeginCall with one of these.
-inline constexpr char no_open_series[] = "the standby has begun again";
-inline constexpr char unknown_call[] = "a call about a copy is from another version of clusterd";
-
 // Long work calls it often. It throws Interrupted if the work has become pointless.
 using Proceed = std::function<void()>;
 
@@ -79,8 +73,6 @@ BOOST_DESCRIBE_STRUCT(Listed, (), (path, kind, item_digest, file, size, blocks))
 
 // Begins a series of moments. The standby drops an incomplete moment, and reads its own tree.
 struct OpenCall {
-    static constexpr char letter = 'O';
-    using Answer = bool;
     std::set<std::string> homes = {};
     std::uint64_t seed = 0;  // Of all digests.
 };
@@ -102,8 +94,6 @@ BOOST_DESCRIBE_STRUCT(RecordsCall, (), (records))
 
 // Makes the records since the last commit the standby's tree. Without records, it says that the tree is still equal.
 struct CommitCall {
-    static constexpr char letter = 'C';
-    using Answer = bool;
     std::int64_t age_ms = 0;
     std::set<std::string> closed = {};   // The homes that nothing writes to any longer.
     std::set<std::string> emptied = {};  // The homes that lose all or most of their files.

@@ -40,23 +40,20 @@ bool has_data_beyond(int fd, struct stat const& status, std::uint64_t offset) {
 }
 
 // Why an entry cannot be copied, or null.
-char const* exceeded_limit(int fd, std::string const& path, struct stat const& status, PeerVersion peer) {
+char const* exceeded_limit(int fd, std::string const& path, struct stat const& status) {
     constexpr std::uint64_t most_in_a_file = 3 * most_copied_bytes;
     if (path.size() > longest_copied_path || files::name_of(path).size() > NAME_MAX) return "its path is too long";
     if (static_cast<std::uint64_t>(status.st_size) > largest_file_size ||
         (static_cast<std::uint64_t>(status.st_blocks) * 512 > most_in_a_file && has_data_beyond(fd, status, most_in_a_file)))
         return "it is too large, and needs a mirror";
-    if (peer == PeerVersion::without_history && (!files::is_confined(path) || has_data_beyond(fd, status, most_in_a_file)))
-        return "the other node needs a newer clusterd for it";
     return nullptr;
 }
 
 }  // namespace
 
-TreeIndex::TreeIndex(Homes const& homes, std::uint64_t seed, Outputs outputs, PeerVersion peer)
+TreeIndex::TreeIndex(Homes const& homes, std::uint64_t seed, Outputs outputs)
     : tree_(homes.directory()),
       seed_(seed),
-      peer_(peer),
       is_listing_(!outputs.record),
       outputs_(std::move(outputs)),
       reader_(seed, outputs_.proceed),
@@ -116,7 +113,7 @@ void TreeIndex::visit(int directory, std::string const& path, Depth depth) {
         if (is_listing_) throw Failure(shown(path) + " is on another filesystem; unmount it, or move it elsewhere");
         return leave_out(path, "it is on another filesystem");
     }
-    if (char const* const why = exceeded_limit(fd.get(), path, status, peer_)) return leave_out(path, why);
+    if (char const* const why = exceeded_limit(fd.get(), path, status)) return leave_out(path, why);
     file_devices_.insert(status.st_dev);
     update(fd.get(), path, status, depth);
 }
@@ -309,9 +306,7 @@ std::map<std::string, std::uint64_t> TreeIndex::fingerprints() const {
     std::map<std::string, std::uint64_t> all;
     for (auto const& [path, object] : paths_)
         all[path] =
-            digest_of(files::packed(Listed{
-                          .kind = object->kind, .size = object->size, .blocks = object->blocks.packed(PeerVersion::current)}),
-                      seed_);
+            digest_of(files::packed(Listed{.kind = object->kind, .size = object->size, .blocks = object->blocks.packed()}), seed_);
     return all;
 }
 
@@ -344,7 +339,7 @@ std::vector<Listed> TreeIndex::give_away_some() {
     std::vector<Listed> entries;
     for (std::size_t bytes = 0; bytes < longest_record && !paths_.empty(); paths_.erase(paths_.begin())) {
         auto const& [path, object] = *paths_.begin();
-        std::string blocks = std::exchange(object->blocks, {}).packed(peer_);
+        std::string blocks = std::exchange(object->blocks, {}).packed();
         bytes += sizeof(Listed) + path.size() + blocks.size();
         entries.push_back({path, object->kind, object->item_digest, object->inode, object->size, std::move(blocks)});
     }

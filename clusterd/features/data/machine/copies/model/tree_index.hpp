@@ -25,7 +25,7 @@ public:
         std::function<void(int fd, std::string const& path)> directory;  // It is called before a directory is listed.
         Proceed proceed;
     };
-    TreeIndex(Homes const& homes, std::uint64_t seed, Outputs outputs, PeerVersion peer);
+    TreeIndex(Homes const& homes, std::uint64_t seed, Outputs outputs);
 
     void refresh(std::string const& path, Depth depth);
     // Call it after a series of refreshes. It examines the files that may have been written through a name that is gone, and
@@ -93,7 +93,6 @@ private:
     dev_t device_ = 0;
     std::set<dev_t> file_devices_;
     std::uint64_t seed_;
-    PeerVersion peer_;
     bool is_listing_;
     Outputs outputs_;
     BlockReader reader_;

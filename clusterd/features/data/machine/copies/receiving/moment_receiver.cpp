@@ -27,18 +27,12 @@ std::string MomentReceiver::serve(std::string const& request) {
 
 std::string MomentReceiver::dispatch(char letter, std::string_view call) {
     if (letter == BeginCall::letter) return files::packed(begin(files::unpacked<BeginCall>(call)));
-    if (letter != OpenCall::letter && open_.empty()) throw Interrupted(no_open_series);
+    if (open_.empty()) throw Interrupted("the standby has begun again");
     if (letter == ListCall::letter) return files::packed(list());
     listing_.reset();
     if (letter == MomentCall::letter) return files::packed(commit(files::unpacked<MomentCall>(call)));
-    if (letter == OpenCall::letter)
-        open(files::unpacked<OpenCall>(call), PeerVersion::without_history);
-    else if (letter == RecordsCall::letter)
-        add(files::unpacked<RecordsCall>(call));
-    else if (letter != CommitCall::letter)
-        throw Failure(unknown_call);
-    else if (auto const incomplete = commit({files::unpacked<CommitCall>(call)}); !incomplete.empty())
-        throw Failure("cannot set the owner or the attributes of " + homes_.path_of(*incomplete.begin()));
+    if (letter != RecordsCall::letter) throw Failure("a call about a copy is from another version of clusterd");
+    add(files::unpacked<RecordsCall>(call));
     return files::packed(true);
 }
 
@@ -68,13 +62,11 @@ BeginCall::Answer MomentReceiver::begin(BeginCall const& call) {
         is_newer |= position_in(call.positions, home) < answer.known[home];
         if (history_.is_behind(home)) answer.behind.insert(home);
     }
-    if (!is_newer) open(call.open, PeerVersion::current);
+    if (!is_newer) open(call.open);
     return answer;
 }
 
-void MomentReceiver::open(OpenCall const& call, PeerVersion version) {
-    close();
-    if (!std::ranges::includes(known_homes_, call.homes)) throw Interrupted("another configuration is active");
+void MomentReceiver::open(OpenCall const& call) {
     make_private_directories(homes_.directory());
     tidy();
     watch_.emplace();
@@ -84,11 +76,11 @@ void MomentReceiver::open(OpenCall const& call, PeerVersion version) {
         watch_->watch(directory, path);
         locked_.search(directory, path);
     };
-    listing_.emplace(homes_, call.seed, TreeIndex::Outputs{{}, enter, outputs_.proceed}, version);
+    listing_.emplace(homes_, call.seed, TreeIndex::Outputs{{}, enter, outputs_.proceed});
     for (std::string const& home : call.homes) {
         open_[home] = {homes_.root_inode(home), history_.position(home)};
         if (open_[home].root == 0) {
-            if (version == PeerVersion::current) history_.remember(home, {});
+            history_.remember(home, {});
             continue;
         }
         replace_stand_ins(homes_, home);
@@ -99,7 +91,6 @@ void MomentReceiver::open(OpenCall const& call, PeerVersion version) {
     // The owner replaces or removes what could not be listed, and so it is preserved.
     unlisted_.clear();
     for (auto const& [path, why] : listing_->uncopied()) {
-        if (version == PeerVersion::without_history && !files::is_confined(path)) continue;
         diverged_.insert(home_of_path(path));
         unlisted_.push_back({path, files::EntryKind::unknown});
     }

@@ -31,7 +31,7 @@ public:
 private:
     std::string dispatch(char letter, std::string_view call);
     BeginCall::Answer begin(BeginCall const& call);
-    void open(OpenCall const& call, PeerVersion version);
+    void open(OpenCall const& call);
     ListCall::Answer list();
     void add(RecordsCall const& call);
     MomentCall::Answer commit(MomentCall const& call);

@@ -38,15 +38,14 @@ struct Thawing {
 MomentSender::MomentSender(Means means, std::set<std::string> const& homes, std::optional<Fingerprints> const& expected)
     : means_(std::move(means)),
       seed_(expected ? expected->seed : random_seed()),
-      peer_(begin_series(homes)),
+      differences_(begin_series(homes)),
       outbox_(means_.homes.directory(), [this](RecordsCall const& call) { ask(call); }),
       index_(means_.homes, seed_,
              {[this](Record const& record) {
                   if (record.kind >= RecordKind::set) changed_homes_.insert(record.path.substr(0, record.path.find('/')));
                   outbox_.add(record);
               },
-              [this](int fd, std::string const& path) { watch_.watch(fd, path); }, means_.proceed},
-             peer_) {
+              [this](int fd, std::string const& path) { watch_.watch(fd, path); }, means_.proceed}) {
     for (auto part = ask(ListCall{}); !part.empty(); part = ask(ListCall{})) index_.receive(part);
     for (std::string const& home : homes) {
         roots_[home] = means_.homes.root_inode(home);
@@ -58,7 +57,7 @@ MomentSender::MomentSender(Means means, std::set<std::string> const& homes, std:
     for (auto const& [path, fingerprint] : differing) note_difference(path);
 }
 
-PeerVersion MomentSender::begin_series(std::set<std::string> const& homes) {
+std::set<std::string> MomentSender::begin_series(std::set<std::string> const& homes) {
     CopyHistory& history = means_.history;
     BeginCall call{{homes, seed_}};
     for (std::string const& home : homes) {
@@ -66,20 +65,14 @@ PeerVersion MomentSender::begin_series(std::set<std::string> const& homes) {
         call.positions[home] = history.position(home);
         call.known[home] = history.known(home);
     }
-    StandbyHistory standby;
-    try {
-        standby = ask(call);
-    } catch (Failure const& failure) {
-        if (std::string_view const text = failure.what(); text != no_open_series && text != unknown_call) throw;
-        ask(call.open);
-        return PeerVersion::without_history;
-    }
+    StandbyHistory const standby = ask(call);
+    std::set<std::string> behind;
     for (std::string const& home : homes) {
         history.learn(home, position_in(standby.known, home));
         if (history.is_behind(home)) throw WentBackwards();
-        if (standby.behind.contains(home)) differences_.insert(root_of_home(home));
+        if (standby.behind.contains(home)) behind.insert(root_of_home(home));
     }
-    return PeerVersion::current;
+    return behind;
 }
 
 // Either node may have the right version.
@@ -224,8 +217,7 @@ MomentCall MomentSender::describe_moment(std::set<std::string> const& closed) {
         // No application has made a change after the handover, so it may be the first part of a restore.
         if (has_changed && closed.contains(home) && means_.homes.state_of(home).origin == CopyOrigin::handed_over)
             history.set_unbroken(home, false);
-        if (peer_ == PeerVersion::current)
-            call.positions[home] = has_changed || is_proof ? history.advance(home) : history.known(home);
+        call.positions[home] = has_changed || is_proof ? history.advance(home) : history.known(home);
         if (!history.is_unbroken(home)) call.broken.insert(home);
     }
     return call;
@@ -235,10 +227,7 @@ void MomentSender::commit(Instant moment, std::set<std::string> const& closed) {
     check_roots();
     MomentCall call = describe_moment(closed);
     call.commit.age_ms = to_ms(boot_now() - moment);
-    if (peer_ == PeerVersion::without_history)
-        ask(call.commit);
-    else
-        for (std::string const& path : ask(call)) index_.note_incomplete(path);
+    for (std::string const& path : ask(call)) index_.note_incomplete(path);
     for (auto const& [home, position] : call.positions) means_.history.remember(home, position);
     for (std::string const& home : call.broken) means_.history.set_unbroken(home, true);
     index_.end_moment();

@@ -48,7 +48,6 @@ public:
 
     std::map<std::string, std::string> const& uncopied() { return index_.uncopied(); }
     std::string size_near_limit() const { return index_.size_near_limit(); }
-    PeerVersion peer() const { return peer_; }
     Fingerprints fingerprints() const { return {seed_, index_.fingerprints()}; }
     // The paths in which the two copies have differed for another reason than a write on this node.
     std::set<std::string> take_differences() { return std::exchange(differences_, {}); }
@@ -58,7 +57,8 @@ private:
     typename Call::Answer ask(Call const& call) {
         return files::unpacked<typename Call::Answer>(means_.peer(files::request_of(call)));
     }
-    PeerVersion begin_series(std::set<std::string> const& homes);
+    // Returns the roots of the homes in which the standby is behind its own history.
+    std::set<std::string> begin_series(std::set<std::string> const& homes);
     void note_difference(std::string const& path);
     void check_roots() const;
     OpenWriters present_writers();
@@ -76,7 +76,6 @@ private:
     Means means_;
     std::uint64_t seed_;
     std::set<std::string> differences_;
-    PeerVersion peer_;
     RecordOutbox outbox_;
     ChangeWatch watch_;
     TreeIndex index_;

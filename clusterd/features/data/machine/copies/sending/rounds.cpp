@@ -133,7 +133,6 @@ void SendingRounds::tell_moment(std::int64_t serial, Instant moment, std::set<st
 // To verify, both nodes read all their files in a new series, and the standby must have exactly the last moment.
 void SendingRounds::answer_orders(MomentSender::Round const& round) {
     end_orders(CopyTask::prove, round.obstacle);
-    if (sender_->peer() != PeerVersion::current) fail_orders(around_.peer + " runs an older clusterd. Upgrade it first");
     differences_.merge(sender_->take_differences());
     if (orders_.empty()) return differences_.clear();
     if (!round.moment) return;

@@ -77,8 +77,6 @@ struct ProposeCall {
 BOOST_DESCRIBE_STRUCT(ProposeCall, (), (agreement))
 
 struct CommitCall {
-    static constexpr char letter = 'C';
-    using Answer = bool;
     Agreement agreement = {};
     Changes replaced = {};  // The paths to write, with the entries that they must still have.
     TreeState state = TreeState::whole;
@@ -104,14 +102,13 @@ struct ConcludeCall {
 };
 BOOST_DESCRIBE_STRUCT(ConcludeCall, (), (is_final, equal, lacks))
 
-// Version 0.3.0 knows none of the following calls. This one never fails in later versions, so it tells them apart.
 struct GreetCall {
     static constexpr char letter = 'G';
     using Answer = std::string;  // The set's real directory if a symbolic link leads to it. Otherwise it is empty.
 };
 BOOST_DESCRIBE_STRUCT(GreetCall, (), ())
 
-// A commit that returns the target's rejection. A plain CommitCall reports it as a failure, and cannot be forced.
+// A commit that returns the target's rejection.
 struct SubmitCall {
     static constexpr char letter = 'U';
     using Answer = Rejection;

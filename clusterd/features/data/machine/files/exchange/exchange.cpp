@@ -78,22 +78,11 @@ void Exchange::plan_push(PushOrder const& order, bool force) {
                               rejection(order.source).output));
 }
 
-void Exchange::greet() {
-    try {
-        linked_directories_[1] = ask(1, GreetCall{});
-    } catch (Interrupted const&) {
-        throw;
-    } catch (Failure const&) {
-        peer_is_older_ = true;
-        return;
-    }
-    linked_directories_[0] = ask(0, GreetCall{});
-}
-
 void Exchange::look(bool scan_first) {
     auto& views = comparison_.views;
     for (std::size_t node = 0; node < 2; ++node) views[node] = ask(node, LookCall{.scan_first = scan_first});
-    if (!peer_is_older_) greet();
+    linked_directories_[1] = ask(1, GreetCall{});
+    linked_directories_[0] = ask(0, GreetCall{});
     // A node that has just returned may not know yet that it has lost the group.
     if (views[0].owner && views[1].owner && !comparison_.is_secret) throw Interrupted("the nodes disagree about the group's owner");
     for (std::size_t node = 0; node < 2; ++node) {
@@ -136,7 +125,7 @@ void Exchange::plan_whole_changes() {
         if (call.held.empty() || plan_.copies.empty() || comparison_.is_secret) return;
         for (auto const& [path, copy] : plan_.copies) call.ready.insert(path);
         std::size_t const known = comparison_.tied.size();
-        comparison_.tied.merge(peer_is_older_ && plan_.source == 1 ? Paths(call.ready) : ask(plan_.source, call));
+        comparison_.tied.merge(ask(plan_.source, call));
         if (comparison_.tied.size() == known) return;
     }
 }
@@ -146,7 +135,7 @@ void Exchange::recognise_packaged_files() {
     for (auto const& [path, each] : plan_.remaining)
         if (is_conflict(each.why) && !is_harmless(path, each) && each.entries[0].content != each.entries[1].content)
             call.paths.insert(path);
-    if (call.paths.empty() || peer_is_older_) return;
+    if (call.paths.empty()) return;
     std::size_t const owner = view(0).owner ? 0 : 1;
     Paths const on_standby = ask(1 - owner, call), on_owner = ask(owner, PackagedCall{on_standby});
     for (std::string const& path : call.paths) {
@@ -175,9 +164,7 @@ bool Exchange::carry_out(std::string const& origin) {
     CommitCall commit{{view(target).common_id, from_nothing, plan_.agreed}, {}, view(target).state, view(source).parents, origin};
     for (auto const& [path, copy] : plan_.copies) commit.replaced[path] = copy.entries[target];
     Hash const proposed = ask(source, ProposeCall{{view(source).common_id, from_nothing, plan_.agreed}});
-    if (peer_is_older_ && target == 1) {
-        ask(target, commit);
-    } else if (Rejection refusal = ask(target, SubmitCall{std::move(commit), is_forced_}); !refusal.why.empty()) {
+    if (Rejection refusal = ask(target, SubmitCall{std::move(commit), is_forced_}); !refusal.why.empty()) {
         refusals_[source] = std::move(refusal);
         comparison_.refused[source] = true;
         return false;

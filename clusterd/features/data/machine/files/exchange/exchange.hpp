@@ -31,14 +31,12 @@ public:
     Rejection const& rejection(std::size_t node) const { return rejections_[node]; }
     // Why the other node has refused this node's changes.
     Rejection const& refusal(std::size_t node) const { return refusals_[node]; }
-    bool peer_is_older() const { return peer_is_older_; }
     // The content of a file of at most `bytes_in_a_call`.
     std::string content(std::size_t node, Entry const& entry) const;
 
 private:
     template <class Call>
     typename Call::Answer ask(std::size_t node, Call const& call) const;
-    void greet();
     void look(bool scan_first);
     void check_links() const;
     void plan_whole_changes();
@@ -55,7 +53,7 @@ private:
     CopyPlan plan_;
     std::array<Rejection, 2> rejections_, refusals_;
     std::array<std::string, 2> linked_directories_;
-    bool peer_is_older_ = false, is_forced_ = false;
+    bool is_forced_ = false;
 };
 
 // "/etc/a, /etc/b, /etc/c and 2 more"

@@ -154,8 +154,8 @@ TreeState Replica::tree_state() const {
 }
 
 std::string Replica::serve(std::string_view request) {
-    using Calls = boost::mp11::mp_list<LookCall, ValidateCall, LackCall, ReadCall, StoreCall, ProposeCall, CommitCall, AdoptCall,
-                                       ConcludeCall, GreetCall, SubmitCall, TiesCall, PackagedCall>;
+    using Calls = boost::mp11::mp_list<LookCall, ValidateCall, LackCall, ReadCall, StoreCall, ProposeCall, AdoptCall, ConcludeCall,
+                                       GreetCall, SubmitCall, TiesCall, PackagedCall>;
     std::string result;
     boost::mp11::mp_for_each<Calls>([&]<class Call>(Call const&) {
         if (request.starts_with(Call::letter)) result = packed(this->answer(unpacked<Call>(request.substr(1))));
@@ -246,12 +246,6 @@ Hash Replica::answer(ProposeCall const& call) {
     ledger_.proposed_id = hash_of(packed(ledger_.common_after(call.agreement)));
     save();
     return ledger_.proposed_id;
-}
-
-bool Replica::answer(CommitCall const& call) {
-    Rejection const refusal = answer(SubmitCall{call});
-    if (refusal.why.empty()) return true;
-    throw Failure("the previous files are kept, because with the new ones " + refusal.why);
 }
 
 Rejection Replica::answer(SubmitCall const& submitted) {

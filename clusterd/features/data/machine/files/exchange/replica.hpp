@@ -55,7 +55,6 @@ private:
     std::vector<Piece> answer(ReadCall call);
     bool answer(StoreCall const& call);
     Hash answer(ProposeCall const& call);
-    bool answer(CommitCall const& call);
     bool answer(AdoptCall const& call);
     bool answer(ConcludeCall const& call);
     std::string answer(GreetCall const& call);

@@ -166,7 +166,6 @@ void SetKeeper::follow(Situation const& next) {
     if (!situation_ || situation_->session != next.session) {
         current_until_ = std::min(current_until_, now);
         interrupted_since_ = forever;
-        peer_is_older_ = true;
         if (self_ == 1 && next.session != 0) {
             compared_.clear();
             outputs_.parcel({.set = key_, .kind = ParcelKind::hello});
@@ -197,7 +196,6 @@ void SetKeeper::take(Parcel const& parcel) {
         outputs_.parcel(server_.answer(parcel, [this](std::string const& request) {
             if (!has_peer()) throw Interrupted("clusterd is not ready");
             if (request.starts_with(LookCall::letter)) delivery_is_seen_ = true;
-            if (request.starts_with(GreetCall::letter)) peer_is_older_ = false;
             return replica().serve(request);
         }));
     }
@@ -241,7 +239,6 @@ void SetKeeper::take_result(Exchange const& finished) {
     Instant const now = boot_now();
     Paths const in_progress = recent_edits_.in_progress(finished.plan(), now);
     compared_ = findings_of(finished, in_progress);
-    peer_is_older_ = finished.peer_is_older();
     interrupted_since_ = forever;
     if (!in_progress.empty()) compare_due_ = std::min(compare_due_, now + retry_period);
     bool const is_refused = !finished.refusal(0).why.empty() || !finished.refusal(1).why.empty();
@@ -368,9 +365,6 @@ void SetKeeper::publish_findings() {
                                                          nodes_[self_], joined(set_.files.path, watcher_.busy_path()))));
     else if (has_peer() && interrupted_since_ < boot_now() - usual_lag)
         findings.push_back(lag_finding(set_, interruption_));
-    // Version 0.3.0 shows a code that it does not know as a warning.
-    for (Finding& finding : findings)
-        if (peer_is_older_ && finding.cause == Cause::files_pending) finding.cause = Cause::resource_message;
     if (findings == published_) return;
     published_ = findings;
     outputs_.note({.kind = NoteKind::findings, .name = set_.files.name, .findings = std::move(findings)});

@@ -76,7 +76,6 @@ private:
     Instant compare_due_ = forever, retry_due_ = forever, withdraw_due_ = forever, reload_due_ = forever;
     Instant read_all_due_ = long_ago;
     Instant interrupted_since_ = forever, refused_since_ = forever;
-    bool peer_is_older_ = true;
     Instant current_until_ = long_ago;  // Forever while the session of the last comparison lasts.
     bool took_over_ = false, took_over_blindly_ = false;
 
