@@ -265,15 +265,15 @@ struct Gate::Impl {
     // With the egress chains that are wanted: then they are there.
     bool all_stands() {
         egress = !options.interfaces.empty();
-        bool const all = stands() || stands(gate::inet_rules_without_nat);  // an upgrade in place must not wait for nft either
+        bool const all = stands();
         egress = egress && all;
         return all;
     }
 
-    bool stands(int inet_rules = gate::main_inet_rules) {
+    bool stands() {
         auto const count4 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6 && !a.mac; }));
         auto const count6 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return a.v6; }));
-        if (control.rules(NFPROTO_INET, options.table) != inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules)) return false;
+        if (control.rules(NFPROTO_INET, options.table) != gate::main_inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules)) return false;
         if (control.rules(NFPROTO_ARP, options.table) != gate::main_arp_rules) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster4") != count4) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster6") != count6) return false;

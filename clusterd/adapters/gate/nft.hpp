@@ -35,7 +35,6 @@ std::string removal(std::string const& table, std::initializer_list<char const*>
 inline constexpr int main_inet_rules = 35, main_arp_rules = 1, egress_rules_per_interface = 2;
 inline constexpr int mac_rules_per_interface = 2;  // in addition, if there are virtual MAC addresses
 inline constexpr int link_local_inet_rules = 2;   // in addition, if there are link-local addresses
-inline constexpr int inet_rules_without_nat = 6;  // in the table that version 0.1.0 installs
 
 // Started, then waited for (by its pidfd) or killed, at the latest with this object. Its output is kept for the message.
 class NftRun {

@@ -73,7 +73,7 @@ struct CopyState {
     bool foreign_server = false;   // A server that clusterd did not start is running on the copy.
     bool unverified = false;       // The copy was made in a way that can change values, and has not been compared since.
     bool commits_blocked = false;  // The primary's commits wait for a replica that is gone, and could not be released.
-    bool takes_orders = false;     // Every sample of a driver has it, so it is false only before the first one.
+    bool takes_orders = false;     // Every driver sets it. A worker of version 0.7.0 gives no orders without it.
     std::string warning;           // Full sentences about a risk, with the next step. The server may still work.
 
     bool operator==(CopyState const&) const = default;

@@ -23,7 +23,7 @@ void Replacement::complete(ReplaceOrder const& order, CopyState& state) {
 }
 
 bool Replacement::is_finished(ReplaceOrder const& order, CopyState const& reported) {
-    return !reported.takes_orders || copy_property(reported.attributes, "replaced") == order.name;
+    return copy_property(reported.attributes, "replaced") == order.name;
 }
 
 }  // namespace clusterd

@@ -111,11 +111,9 @@ Reason refusal_without_reports(Spec const& spec, std::array<Report const*, 2> co
     if (command.verb <= Verb::discard || !is_copy_verb(command.verb)) return {};
     if (!is_managed_database(find_by_name(spec, command.target).resource))
         return reasons::no_such_replicated_resource(command.target);
-    for (NodeIndex const node : both_copy_nodes) {
-        CopyReport const* const copy = copy_report_in(reports[at(node)], command.target);
-        bool const is_awaited = copy == nullptr ? joined : !copy->state.takes_orders;
-        if (is_awaited) return reasons::copy_not_reported(command.target, name_of(spec, node));
-    }
+    for (NodeIndex const node : both_copy_nodes)
+        if (joined && copy_report_in(reports[at(node)], command.target) == nullptr)
+            return reasons::copy_not_reported(command.target, name_of(spec, node));
     return {};
 }
 

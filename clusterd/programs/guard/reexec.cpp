@@ -136,10 +136,6 @@ bool read_mount(char const* line, Read& r) {
 // A line whose word a newer version added is skipped; one of ours that doesn't parse is an error.
 bool read_line(char const* line, Read& r) {
     int number = 0;
-    if (std::sscanf(line, "watchdog %d", &number) == 1) {  // an older guard had the device itself: it ticks on, as any does that is in the run directory's record
-        close(number);
-        return true;
-    }
     if (std::strncmp(line, "host ", 5) == 0) return read_host(line, r);
     if (std::strncmp(line, "process ", 8) == 0) return read_process(line, r);
     if (std::strncmp(line, "address ", 8) == 0) return read_address(line, r);

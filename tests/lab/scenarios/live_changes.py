@@ -171,16 +171,11 @@ def renumbered_while_stopped(run):
 
 
 @scenario(fresh=True, older=True)
-def refused_beside_an_older_build(run):
-    """While the peer runs version 0.1.0, the timing, the links and the kind of third vote cannot change. Beside a later release,
-    the timing changes."""
+def changed_beside_an_older_build(run):
+    """The timing changes while the peer runs the last release."""
     run.lab.write_config(xml())
     start_on_programs_of_their_own(run, run.older)
     upgrade(run, run.beta, run.lab.bin_dir)
     run.settled("alpha")
-    if "--init-quorum" in run.alpha.ctl("apply", "--help").stdout:  # The programs of 0.2.0 also print the version 0.1.0.
-        change(run, run.beta, xml(LONG), says="permit 3s -> 6s")
-    else:
-        for text in (xml(LONG), xml(links=BOTH_LINKS[:1]), xml(quorum=None)):
-            apply(run, run.beta, text, code=5, says="Upgrade alpha first")
+    change(run, run.beta, xml(LONG), says="permit 3s -> 6s")
     run.lab.baseline = None  # Another build may have other files open.

@@ -6,7 +6,6 @@ import config
 from runner import scenario
 from scenarios.diagnosis import both, empty_state, moves_of, patient_scenario, write_file
 from tiebreakers import GATEWAY_PAIR, Pair, lose_gateway
-from scenarios.versions import older_version
 from tools import LabError, wait_for
 from vote_checks import screen, wait_for_text
 
@@ -152,7 +151,7 @@ def history_beside_an_older_build(run):
     write_file(run.beta, "nginx/nginx.conf", "typo;\n")
     run.alpha.ctl("move", "web")
     expect_outcomes(run, "web", ["failed", "completed"], [run.alpha])
-    outcomes = [None] if older_version(run) < (0, 3) else ["failed", "completed"]
+    outcomes = ["failed", "completed"]
     run.expect(expect_outcomes(run, "web", outcomes, [run.beta])[-1]["to"] == "alpha", "the older build has the failed move")
     answers_first(run, "web-server failed on beta", [run.alpha])
     run.expect("ignored a message" not in screen(run.beta, "events"), "the older build cannot read a message")

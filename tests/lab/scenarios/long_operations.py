@@ -7,7 +7,6 @@ from replication.mariadb_adapter import MariadbAdapter
 from replication.postgres_adapter import PostgresAdapter, sql
 from replication.redis_adapter import RedisAdapter
 from runner import scenario
-from scenarios.versions import older_version
 from tools import wait_for
 
 # Its stop lasts while /run/hold exists.
@@ -51,7 +50,7 @@ def restart_outlives_its_node(run):
 
 @scenario(fresh=True, older=True, **config.PATIENT)
 def operations_beside_an_older_build(run):
-    """Restarts and drills work on both nodes of a mixed pair, and an update is refused beside a version before 0.3.0."""
+    """Restarts and drills work on both nodes of a mixed pair, and an update is not refused."""
     run.beta.install(run.older)
     run.start_both()
     for node in (run.alpha, run.beta):
@@ -60,10 +59,7 @@ def operations_beside_an_older_build(run):
             run.settled("alpha")
     run.alpha.ctl("drill", "web", "--yes", "--hard", check=True)
     run.settled("alpha")
-    if older_version(run) < (0, 3):
-        wait_for("the refusal", lambda: "older clusterd" in run.alpha.ctl("update", "--dry-run").stderr, every=1)
-    else:
-        run.expect("older clusterd" not in run.alpha.ctl("update", "--dry-run").stderr, "the peer is taken for too old")
+    run.expect("older clusterd" not in run.alpha.ctl("update", "--dry-run").stderr, "the peer is taken for too old")
     run.lab.baseline = None
 
 

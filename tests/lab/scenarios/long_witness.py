@@ -5,7 +5,6 @@ import time
 
 import config
 from runner import scenario
-from scenarios.versions import older_version
 from tools import boot_ms, wait_for
 from vote_checks import back_up, fill, restore, screen, serve_from_small_disk, takes_over, wait_for_text
 from witness_faults import wait_until_usable
@@ -128,17 +127,10 @@ def etcd_out_of_space(run):
 
 @scenario(older=True, **WITH_WITNESS)
 def older_witness_full_disk(run):
-    """The disk of an older witness is full. From version 0.3.0 on, it still votes. Otherwise both nodes notice that unasked, and
-    recover when there is space."""
+    """The disk of an older witness is full. It still votes."""
     filler = serve_from_small_disk(run, OwnWitness(run.lab), os.path.join(run.older, "clusterctl"))
     run.start_both()
     wait_until_usable(run)
     fill(run, filler)
-    if older_version(run) < (0, 3):
-        for node in (run.alpha, run.beta):
-            wait_for_text(node, "read but not written")
-        run.step(screen(run.beta))
-        run.step(screen(run.alpha, "check-standby"))
-        os.unlink(filler)
     wait_until_usable(run)
     takes_over(run)

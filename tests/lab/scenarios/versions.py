@@ -2,7 +2,6 @@
 `worker_to_come`, built with the tests, is this worker with heartbeats and a sync channel of another format."""
 import os
 
-import tools
 from runner import PERMIT_MS, scenario
 from scenarios.hostile import complains
 from tools import Skip, wait_for
@@ -14,11 +13,6 @@ def worker_to_come(run):
     if not os.access(os.path.join(folder, "clusterd-worker"), os.X_OK):
         raise Skip(f"{folder}/clusterd-worker (build the target worker_to_come)")
     return folder, run.lab.bin_dir
-
-
-def older_version(run):
-    """Such as (0, 3, 0). The programs of 0.2.0 print the version 0.1.0."""
-    return tuple(map(int, tools.run([os.path.join(run.older, "clusterd"), "--version"]).stdout.split()[1].split(".")))
 
 
 def upgrade(run, node, *folders):

@@ -192,7 +192,7 @@ TEST(CopyCommands, AComparisonThatGivesUpLeavesAKnownDifference) {
 TEST(CopyCommands, OrdersWaitForTheFirstSampleOfEachDriver) {
     ConfigPtr const config = replicated_config({}, false);
     Report sampled;
-    sampled.copies["store"].state = {.role = CopyRole::replica, .takes_orders = true};
+    sampled.copies["store"].state = {.role = CopyRole::replica};
     Report waiting;
     waiting.copies["store"].state = {};
     EXPECT_TRUE(refusal_without_reports(config->spec, {&sampled, &waiting}, true, {"", Verb::use, "store"}));

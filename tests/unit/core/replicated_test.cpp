@@ -344,7 +344,7 @@ TEST_F(ReplicaTarget, ACopyWhoseServerCannotStartIsKeptAtTheFirstStart) {
 }
 
 TEST_F(ReplicaTarget, DoesNotCountForACopyThatIsKeptOrGivenUp) {
-    replica.state.has_data = replica.state.takes_orders = true;
+    replica.state.has_data = true;
     CopyRecord& record = decision.copies["store"];
     record.kept = beta;
     EXPECT_FALSE(replica_becomes_current());
@@ -371,7 +371,7 @@ TEST_F(ReplicaTarget, ALastPrimaryWhoseDiskIsNotMountedIsKept) {
 
 TEST_F(ReplicaTarget, AnOrderWithoutAnIdEndsWithThePrimary) {
     primary = {.state = {.role = CopyRole::stopped, .id = 10}};
-    replica.state = {.role = CopyRole::stopped, .has_data = true, .foreign = true, .takes_orders = true};
+    replica.state = {.role = CopyRole::stopped, .has_data = true, .foreign = true};
     CopyOrders orders;
     orders.replace[at(beta)] = {"order", 0};
     orders.write(decision.copies["store"].properties);

@@ -135,27 +135,5 @@ TEST_F(GateWithNat, ContainerOnTheStandbyReachesTheOwner) {
     for (char const* address : addresses) EXPECT_TRUE(container_reaches(address, 20)) << "masqueraded, " << address;
 }
 
-TEST_F(GateWithNat, TablesWithoutNatChainsAreUpgradedWithoutClosingAnAddress) {
-    publish_container();
-    serve();
-    gate.reset();
-    for (std::string const chain :
-         {"before_dnat", "after_dnat", "before_snat", "after_snat", "before_ipvs", "after_ipvs", "after_local_ipvs"})
-        world->node("nft 'flush chain inet clusterd " + chain + "; delete chain inet clusterd " + chain + "'");
-    for (std::string const chain : {"input", "output"})  // Version 0.1.0 has no first rule for the allowed addresses either.
-        world->node("nft delete rule inet clusterd " + chain + " handle $(nft -a list chain inet clusterd " + chain +
-                    " | sed -n 's/.*@allowed4 accept # handle //p')");
-
-    gate = std::make_unique<Gate>(loop, GateOptions{});
-    ASSERT_TRUE(gate->set_addresses({addresses[0], addresses[1]}));
-    ASSERT_TRUE(gate->open());
-    EXPECT_EQ(gate->state(), Gate::State::restoring) << "open() does not wait for nft";
-    ASSERT_TRUE(loop.run_until([this] { return gate->state() == Gate::State::active; }, 60s));
-    EXPECT_EQ(gate->times_restored(), 0U);
-    for (char const* address : addresses) EXPECT_TRUE(world->comes_to_answer(address)) << "allowed by the earlier worker";
-    serve();
-    expect_silence_after_the_permit();
-}
-
 }  // namespace
 }  // namespace clusterd

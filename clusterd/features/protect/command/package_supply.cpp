@@ -77,7 +77,7 @@ void plan_repository(Protection& protection, machine::VendorRepository const& re
         listed(Texts(repository.packages.begin(), repository.packages.end())), repository.file, repository.obstacle));
 }
 
-// Returns whether any package comes from this node. A peer with an older version of clusterd gets none.
+// Returns whether any package comes from this node.
 bool plan_supply(procedures::MachinePair& pair, Protection& protection, Texts const& without, bool lacks_versions) {
     Texts wanted;
     for (NeededPackage const& each : protection.equipment.packages) wanted.push_back(each.name);
@@ -149,14 +149,12 @@ std::string foreign_format_of_unit(std::string const& unit) {
     return {};
 }
 
-// An earlier version installed the application's own packages without their answers. A peer of that version takes none.
+// An earlier version installed the application's own packages without their answers.
 void send_answers(procedures::MachinePair& pair, Protection const& protection) {
     Names packages = protection.facts.own_packages;
     packages.insert(protection.surroundings.equipment.installed.begin(), protection.surroundings.equipment.installed.end());
     procedures::StoreAnswers const action{answers_for_peer(packages)};
-    if (auto const failure = action.answers.empty() ? std::nullopt : pair.attempt([&] { pair.nodes[1]->perform(action); });
-        failure && failure->message.find(procedures::StoreAnswers::name) == std::string::npos)
-        throw Stop{*failure};
+    if (!action.answers.empty()) pair.nodes[1]->perform(action);
 }
 
 bool has_unpacked_all(procedures::MachinePair& pair, Protection const& protection) {
