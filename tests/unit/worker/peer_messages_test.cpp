@@ -98,18 +98,16 @@ TEST_F(PeerRelease, TheAnnouncementsEndWithLetsGo) {
 
 TEST_F(PeerRelease, IsKnownOnlyDuringTheSessionThatAnnouncedIt) {
     versions.peer_connected();
-    EXPECT_FALSE(versions.peer_reads_marker());
     versions.peer_reads(Release::v0_7);
-    EXPECT_TRUE(versions.peer_reads_marker());
     EXPECT_FALSE(versions.peer_has_one_behaviour());
     versions.peer_reads(Release::v0_8);
     versions.peer_reads(Release::v0_7);
-    EXPECT_TRUE(versions.peer_reads_marker() && versions.peer_has_one_behaviour());
+    EXPECT_TRUE(versions.peer_has_one_behaviour());
     up = false;
-    EXPECT_FALSE(versions.peer_reads_marker() || versions.peer_has_one_behaviour());
+    EXPECT_FALSE(versions.peer_has_one_behaviour());
     up = true;
     versions.peer_connected();
-    EXPECT_FALSE(versions.peer_reads_marker() || versions.peer_has_one_behaviour());
+    EXPECT_FALSE(versions.peer_has_one_behaviour());
 }
 
 TEST_F(PeerRelease, APeerBefore070IsNamedAndGetsNoConfiguration) {

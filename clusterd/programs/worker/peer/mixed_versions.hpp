@@ -21,8 +21,6 @@ public:
     // Every release ends its announcements with PeerMessage::lets_go. Until then, a missing announcement proves nothing.
     void peer_has_announced_all() { has_announced_all_ = true; }
 
-    // The peer is connected, and has announced version 0.7.0 or a newer one.
-    bool peer_reads_marker() const { return peer_.connected() && peer_release_ >= Release::v0_7; }
     // The peer is connected, and has announced a version that is newer than 0.7.0.
     bool peer_has_one_behaviour() const { return peer_.connected() && peer_release_ >= Release::v0_8; }
 

@@ -54,6 +54,10 @@ def expect_a_stop_to_hold(pair, owner):
 def test_step_of_the_refusal(pair, text):
     alpha, beta = pair.both
     assert "clusterctl apply --new-defaults" in refusal_on(alpha)
+    announce("The drivers are not those of the installed version")
+    alpha.sh("cd /usr/libexec/clusterd; cp cluster-agent newer; echo >>newer; mv newer cluster-agent")
+    assert "systemctl restart clusterd" in refusal_on(alpha)
+    alpha.systemctl("restart", "clusterd")
     announce("An update stops at the refusal, and continues after the step")
     await_all_well(pair)
     assert "--new-defaults" in alpha.clusterctl("update", "--yes", "--reboot", "never", "--command", INSTALL, code=1)
