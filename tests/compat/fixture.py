@@ -69,10 +69,15 @@ def status(node):
     return json.loads(clusterctl(node, "--json", "status"))
 
 
+def has_added_marker(node):
+    """Whether the pair has made the revision that marks an older configuration."""
+    return "both nodes are upgraded" in clusterctl(node, "--json", "show", "config", "--history")
+
+
 def orders(node):
     """The parts of the decision that stay the same wherever the groups run."""
     now = status(node)
-    return {"revision": now["revision"], "confirm_until": now["confirm_until"], "old_copies": now.get("old_copies", []),
+    return {"revision": now["revision"] - has_added_marker(node), "confirm_until": now["confirm_until"], "old_copies": now.get("old_copies", []),
             "paused": {each["name"]: each["paused"] for each in now["nodes"]},
             "groups": {group["name"]: {field: group[field] for field in GROUP_ORDERS} for group in now["groups"]},
             "configuration": clusterctl(node, "show", "config")}

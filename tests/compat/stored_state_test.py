@@ -55,6 +55,12 @@ def state_directories_are_enough_without_the_quorum_disk(lab, vote, archive, rep
     for node in lab.nodes.values():
         wait_for_role(node, "joined")
         expect_everything(node, report)
+    if report["orders"]["confirm_until"]:
+        assert not fixture.has_added_marker(lab["alpha"]), "a change on trial is left alone"
+        clusterctl(lab["alpha"], "confirm")
+    for node in lab.nodes.values():
+        wait_for("the marker", lambda node=node: fixture.has_added_marker(node), limit=60, every=0.1)
+        assert clusterctl(node, "show", "config") == report["orders"]["configuration"]
 
 
 def last_owner_resumes_alone_and_its_peer_joins(lab, vote, archive, report):

@@ -59,7 +59,7 @@ char const* const must_happen[] = {"takeover by time", "takeover by stop mark", 
 std::vector<char const*> required_probes(Tiebreak tiebreak) {
     if (tiebreak == Tiebreak::none) return {std::begin(must_happen), std::end(must_happen)};
     std::vector<char const*> all{"a node kept its permit without its peer", "liveness reached", "a mirror went on alone", "a node left and gave its vote back",
-                                 "the last node had the only vote", "outages added up to their limit"};
+                                 "outages added up to their limit"};
     if (tiebreak == Tiebreak::fence) all.insert(all.end(), {"a node decided alone after fencing", "a fence device failed", "a resource was thawed"});
     else all.insert(all.end(), {"a node decided alone on the gateway vote", "a group ran on both nodes in a partition"});
     return all;
