@@ -4,6 +4,7 @@
 #include "config/edit/dependencies.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/edit/habits.hpp"
 #include "config/resource_types/shares.hpp"
 #include "config/text/interfaces.hpp"
@@ -402,6 +403,12 @@ private:
         std::ranges::copy(service_lines(service), std::back_inserter(lines_));
     }
 
+    // Connections can finish on the old owner only if every server of the group may run on both nodes.
+    bool ends_finishing() const {
+        return group_ != nullptr && group_->finish_connections != Duration{0} && wanted_.kind != Kind::address &&
+               value_in(new_.attributes, "warm") != "yes" && value_in(new_.attributes, "runs") != "both";
+    }
+
     void write_mirror() {
         std::string const mirror = unused_name(new_.stem + "-disk");
         Attributes attributes = wanted_.disk;
@@ -511,6 +518,10 @@ private:
             follow_server(editor, child_named(root, group_name_, "group"), edit);
         }
         edit.xml = editor.result();
+        if (ends_finishing()) {
+            edit.xml = without_overlap(edit.xml, group_name_);
+            edit.notes.emplace_back(end_of_finishing_note);
+        }
         edit.added = lines_;
         edit.resource = resource_name_;
         edit.group = group_name_;

@@ -1,6 +1,7 @@
 // Adds a <data> to the text of a configuration, or changes its storage.
 #include "clusterd/core/model/text.hpp"
 #include "config/edit/edits.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/edit/storage_addition.hpp"
 
 #include <algorithm>
@@ -9,7 +10,7 @@ namespace clusterd::editing {
 
 Result<Edit> with_data(std::string const& xml, std::string const& group, Attributes const& attributes) {
     std::vector<std::string> const lines{start_tag("data", attributes, true)};
-    auto const changed = with_storage_lines(xml, group, lines);
+    auto const changed = with_storage_lines(without_overlap(xml, group), group, lines);
     if (!changed) return changed.failure();
     return Edit{.xml = *changed, .added = lines, .notes = {}, .group = group};
 }

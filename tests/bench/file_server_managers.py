@@ -40,7 +40,7 @@ class Clusterd(Manager):
         self.install()
         self.alpha.sh(f"{NEW_PASSWORD}; systemctl start smbd nfs-ganesha\n"
                       f"clusterctl setup --peer {ADDRESSES['beta']} --address {ADDRESS_OF['smb']} --group smb "
-                      f"--quorum-disk {QUORUM} --timing {self.timing} --no-test --yes")
+                      f"--service none --quorum-disk {QUORUM} --timing {self.timing} --no-test --yes")
         for group, share in SHARE_OF.items():
             self.alpha.sh(f"clusterctl add filesystem {DISK_OF[group]} --mount /srv/{group} --group {group} "
                           "--protection permit --yes")

@@ -11,7 +11,7 @@ from harness.terminal import Terminal
 from tools import LabError, wait_for
 
 CONTROL = re.compile(r"\x1b\[[0-9;]*m")
-QUESTION = re.compile(r"(?:type (?:the node's name \()?([^\s)]+)\)?|\(yes/no\)): $")
+QUESTION = re.compile(r"(?:type (?:the node's name \()?([^\s)]+)\)?|\(yes/no\)(?: \[\w+\])?): $")
 SAFE = ("nothing", "work-done")
 REPEAT_AFTER_S = 60
 

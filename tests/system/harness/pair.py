@@ -234,7 +234,10 @@ class Pair(contextlib.ExitStack):
     # ---- the cluster
 
     def setup(self, *arguments, address=SERVICE):
-        """`clusterctl setup` with the pair's third vote, and without its test failover."""
+        """`clusterctl setup` with the pair's third vote, and without its test failover. By default, only the address moves."""
+        # Some scenarios begin with a release that has no `--service none`.
+        if not {"--service", "--protect", "--database"} & set(arguments) and "--no-protect" in self.alpha.sh("clusterctl setup -h"):
+            arguments += ("--service", "none")
         return self.alpha.clusterctl("setup", "--peer", self.beta.address, "--address", address, *votes.prepare(self),
                                      "--timing", self.kind.timing, "--no-test", "--yes", *arguments)
 

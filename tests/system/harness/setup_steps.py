@@ -17,7 +17,9 @@ from tools import LabError, wait_for
 ANOTHER = "/dev/disk/by-id/scsi-36001405c"  # The new quorum disk of docs/operate/recovery.md.
 TIMING = Machine.timing
 BASIC = ["clusterctl", "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--service", "nginx"]
-QUICK = [*BASIC, "--timing", TIMING, "--yes"]
+# The scenarios count the nodes on which nginx runs, and add resources to its group by hand.
+ONE_SERVER = ["--finish-connections", "0s"]
+QUICK = [*BASIC, *ONE_SERVER, "--timing", TIMING, "--yes"]
 # The incidents when a running node is cut off, as in the test of `setup`, and those of a service that cannot start.
 CUT_OFF = ("permit-ended", "takeover")
 FAILED_START = ("restarted", "restarts-used-up", "failover")

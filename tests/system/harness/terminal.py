@@ -51,7 +51,7 @@ class Terminal:
 
     def has_ended(self):
         """The console, which setup offers at its end, is declined."""
-        if self.seen < len(self.screen) and self.screen.endswith("Turn the web console on? (yes/no): "):
+        if self.seen < len(self.screen) and self.screen.endswith("Turn the web console on? (yes/no) [no]: "):
             self.seen = len(self.screen)
             self.type("no\n")
         return not self.read()

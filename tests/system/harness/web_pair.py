@@ -38,6 +38,6 @@ def start_nginx(pair):
 def set_up_nginx(pair):
     """The group nginx ends on alpha. It has also run on beta, as after the test of `setup`."""
     start_nginx(pair)
-    pair.setup("--service", "nginx")
+    pair.setup("--service", "nginx", "--finish-connections", "0s")
     for node in (pair.beta, pair.alpha):
         pair.alpha.clusterctl("move", "nginx", node.name)

@@ -14,6 +14,28 @@ TEST(SetupAnswers, AHostCannotBeAnOptionOrContainShellSyntax) {
         EXPECT_TRUE(check_host(host)) << host;
 }
 
+Answers interpreted(Answers answers) {
+    interpret_options(answers);
+    return answers;
+}
+
+TEST(SetupAnswers, TheServiceNoneMovesOnlyTheAddress) {
+    Answers const answers = interpreted({.services = {"none"}});
+    EXPECT_TRUE(answers.no_service && answers.services.empty());
+    EXPECT_FALSE(check_answers(answers));
+    EXPECT_FALSE(interpreted({}).no_service);
+    EXPECT_THAT(check_answers(interpreted({.services = {"none", "nginx"}})).value().message, HasSubstr("--service none"));
+    EXPECT_FALSE(check_answers(interpreted({.services = {"shop"}, .no_protect = true})));
+    EXPECT_THAT(check_answers(interpreted({.protect = {"shop"}, .no_protect = true})).value().message, HasSubstr("--no-protect"));
+}
+
+TEST(SetupAnswers, OnlyTheOptionDatabaseAsksForReplication) {
+    EXPECT_EQ(interpreted({.services = {"apache2"}, .database = "mariadb"}).replicate, "yes");
+    EXPECT_EQ(interpreted({.services = {"apache2"}, .database = "mariadb", .replicate = "no"}).replicate, "no");
+    EXPECT_EQ(interpreted({.protect = {"apache2", "mariadb"}}).replicate, "");
+    EXPECT_FALSE(check_answers(interpreted({.database = "mariadb"})));
+}
+
 TEST(SetupAnswers, OneLineChoosesTheThirdVote) {
     auto const after = [](char const* line) {
         Answers answers;

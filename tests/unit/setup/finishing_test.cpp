@@ -14,10 +14,9 @@ TEST(SetupFinishing, IsProposedForWebServersThatAlreadyRunOnBothMachines) {
     Plan plan = sample_plan(facts);
     plan.finish_connections = time_to_finish_connections(answers, facts, profiles);
     EXPECT_EQ(parsed_plan(plan).groups.at(0).finish_connections, std::chrono::seconds(60));
-    Answers of_script = answers;
-    of_script.yes = true;
-    EXPECT_TRUE(proposes_finishing(of_script, facts, profiles));
-    EXPECT_EQ(time_to_finish_connections(of_script, facts, profiles), Duration{0});
+    EXPECT_EQ(time_to_finish_connections({.yes = true}, facts, profiles), std::chrono::seconds(60));
+    EXPECT_EQ(time_to_finish_connections({.dry_run = true}, facts, profiles), std::chrono::seconds(60));
+    EXPECT_EQ(time_to_finish_connections({.finish_connections = "0s", .yes = true}, facts, profiles), Duration{0});
     answers.shares_data = "yes";
     EXPECT_EQ(time_to_finish_connections(answers, facts, profiles), Duration{0});
     answers.shares_data = "no";

@@ -7,6 +7,7 @@
 #include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/copy_effort.hpp"
 #include "config/builder/problems.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/file_sets.hpp"
 #include "config/parse.hpp"
 #include "config/resource_types/data.hpp"
@@ -230,6 +231,7 @@ void DataPlanning::show_plan(procedures::Procedure const& procedure) {
     pair_.dialog.print("\n");
     if (users_.empty())
         notes_.emplace_back("The group has no program. A service that uses the directory must be added to the group.");
+    if (group().finish_connections != Duration{0}) notes_.emplace_back(editing::end_of_finishing_note);
     for (std::string const& note : notes_) pair_.dialog.say(note, "Note: ");
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/warm.hpp"
 #include "config/attributes.hpp"
 #include "config/edit/dependencies.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/edit/habits.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/text/values.hpp"
@@ -35,13 +36,10 @@ bool may_be_guessed(editing::ElementText const& check, std::string const& host, 
 }  // namespace
 
 std::string without_finishing(std::string const& xml, applications::Plan& plan) {
-    editing::ElementText const group = child_called(editing::outline_of(xml), plan.group);
-    editing::AttributeText const* const finishing = group.attribute("finish-connections");
-    if (finishing == nullptr || (plan.data.empty() && plan.databases.empty() && plan.timers.empty())) return xml;
-    plan.notes.emplace_back("Open connections will no longer finish on the old node after a move.");
-    editing::TextEditor editor(xml);
-    editor.change(*finishing, "");
-    return editor.result();
+    if (plan.data.empty() && plan.databases.empty() && plan.timers.empty()) return xml;
+    std::string const changed = editing::without_finishing(xml, plan.group);
+    if (changed != xml) plan.notes.emplace_back(editing::end_of_finishing_note);
+    return changed;
 }
 
 std::string with_present_ports(std::string const& xml, applications::Facts const& facts, applications::Plan& plan) {

@@ -50,7 +50,10 @@ std::string state_warning(Texts const& units, Texts const& state, std::string co
     return fmt::format("{} To protect it, run: {}", state_sentence(units, state), protect_command(units, address));
 }
 
-bool accepts_protection(setup::Dialog const& dialog, std::string const& reason) {
+bool accepts_protection(setup::Dialog const& dialog, std::string const& reason, std::string const& way) {
+    if (!dialog.asks())
+        throw Stop{exit_refused, fmt::format("{}\nTo protect the whole application, {}\nTo move only the service, add --no-protect",
+                                             reason, way)};
     dialog.say(
         reason +
         " 'clusterctl protect' takes the whole application, with its packages, data, files and jobs. It shows a plan first.");
@@ -58,7 +61,7 @@ bool accepts_protection(setup::Dialog const& dialog, std::string const& reason) 
 }
 
 std::optional<int> offer_for_addition(Options const& options, editing::Addition const& addition, ApplyChoices const& choices,
-                                      bool may_offer) {
+                                      bool may_offer, bool dry_run) {
     std::string const unit = editing::unit_name(addition.subject);
     if (!is_root_on_a_node(options) || !can_observe() || !unit.ends_with(".service") || unit.starts_with('-') ||
         properties_of(unit)["ActiveState"] != "active")
@@ -77,10 +80,12 @@ std::optional<int> offer_for_addition(Options const& options, editing::Addition 
     });
     if (state.empty() && !peer_lacks_it) return std::nullopt;
     std::string const lack = fmt::format("{} is not installed on {}.", unit, pair->nodes[1]->name);
-    if (may_offer && pair->dialog.asks() && pair->stores_journals() &&
-        accepts_protection(pair->dialog, state.empty() ? lack : state_sentence(units, state))) {
+    if (may_offer && pair->stores_journals() &&
+        accepts_protection(pair->dialog, state.empty() ? lack : state_sentence(units, state),
+                           "run: " + protect_command(units, addition.address))) {
         pair.reset();
-        return run_protect(options, {normalised_options({.units = units, .address = addition.address, .group = group})});
+        return run_protect(options,
+                           {normalised_options({.units = units, .address = addition.address, .group = group, .dry_run = dry_run})});
     }
     std::string const warning = state.empty()
                                     ? fmt::format("{} To install it, run: {}", lack, protect_command(units, addition.address))

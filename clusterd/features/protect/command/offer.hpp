@@ -16,11 +16,11 @@ std::string state_sentence(std::vector<std::string> const& units, std::vector<st
 // The same, with the command that protects it.
 std::string state_warning(std::vector<std::string> const& units, std::vector<std::string> const& state, std::string const& address);
 
-// Says the sentence, and asks.
-bool accepts_protection(setup::Dialog const& dialog, std::string const& reason);
+// Says the sentence, and asks. There is no safe proposal, so it throws Stop if nobody is asked. `way` says how to protect.
+bool accepts_protection(setup::Dialog const& dialog, std::string const& reason, std::string const& way);
 
-// Returns the exit code if the user has chosen `protect`. If there is no such choice, it only warns.
+// Returns the exit code if the user has chosen `protect`. Without `may_offer`, it only warns.
 std::optional<int> offer_for_addition(Options const& options, editing::Addition const& addition, ApplyChoices const& choices,
-                                      bool may_offer);
+                                      bool may_offer, bool dry_run);
 
 }  // namespace clusterd::tool::protect

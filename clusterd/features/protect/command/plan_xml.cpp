@@ -8,6 +8,7 @@
 #include "clusterd/platform/machine/profiles.hpp"
 #include "config/edit/accounts_edit.hpp"
 #include "config/edit/files_element.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/edit/habits.hpp"
 #include "config/parse.hpp"
 #include "config/profiles/trial_choice.hpp"
@@ -197,7 +198,8 @@ Result<std::string> with_address_and_files(std::string const& xml, Plan const& p
 
 Result<ApplicationEdit> with_application(std::string const& xml, Plan const& plan, std::string const& address,
                                          std::string const& storage, Names const& marked) try {
-    ApplicationEdit edit{.xml = plan.data.empty() && plan.timers.empty() ? xml : without_warm_starts(xml, plan.group)};
+    // Data and jobs are on one node only, so a group that gets them must stop its services before it moves.
+    ApplicationEdit edit{.xml = plan.data.empty() && plan.timers.empty() ? xml : editing::without_warm_starts(xml, plan.group)};
     add_units_to(edit, plan, address);
     Names taken = names_in_use(spec_or_stop(edit.xml));
     taken.insert(marked.begin(), marked.end());

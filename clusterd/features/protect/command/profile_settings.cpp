@@ -27,13 +27,6 @@ bool starts_warm(applications::Plan const& plan, GroupSpec const& group, Profile
            std::ranges::all_of(group.resources, allows_it);
 }
 
-std::string without_warm_starts(std::string const& xml, std::string const& group) {
-    editing::TextEditor editor(xml);
-    for (editing::ElementText const& each : elements_of_group(xml, group))
-        if (each.tag == "service" && each.value("warm") == "yes") editor.change(*each.attribute("warm"), "");
-    return editor.result();
-}
-
 std::string with_reloads(std::string const& xml, applications::Plan const& plan, Profile const& profile,
                          std::string const& resource) {
     editing::TextEditor editor(xml);

@@ -12,8 +12,8 @@ void add_plan_options(Syntax const& verb, std::string& storage, std::string& rep
                     "names a directory, a volume group or an empty disk")
         .type_name("STORAGE");
     verb.add_option("--replicate", replicate,
-                    "yes replicates the application's database, and no keeps it on the group's storage (default: yes, but the "
-                    "prompt proposes no for an SQL database beside a mirror or a shared filesystem)")
+                    "yes replicates the application's database, and no keeps it on the group's storage (default: no for an "
+                    "application's SQL database beside a mirror or a shared filesystem, and otherwise yes)")
         .type_name("yes|no");
     verb.add_option("--with", with, "Also protect this path, job or server; can be repeated").type_name("PATH");
     verb.add_option("--without", without, "Leave out this path, job or server, also in later runs; can be repeated")

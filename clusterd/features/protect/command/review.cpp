@@ -13,9 +13,10 @@
 namespace clusterd::tool::protect {
 namespace {
 
+constexpr char unanswered_result[] = R"({"unanswered":true})";
+
 std::string downtime_of(Protection const& protection) {
-    if (!protection.restarts())
-        return protection.tests() ? "The application will be down for two test moves." : "Nothing is restarted.";
+    if (!protection.restarts()) return "Nothing is restarted.";
     return std::string("The application will be down for one restart") +
            (protection.tests() ? ", and for two test moves." : ". No test move will be made.");
 }
@@ -72,10 +73,19 @@ void show_protection(setup::Dialog const& dialog, Protection const& protection) 
     dialog.say(summary);
 }
 
+Stop for_lack_of_answer(Stop stop) {
+    stop.result = unanswered_result;
+    return stop;
+}
+
+bool lacks_answer(Stop const& stop) {
+    return stop.result == unanswered_result;
+}
+
 void confirm_protection(Site const& site, Protection& protection) {
     setup::Dialog const& dialog = site.pair.dialog;
     if (protection.request.requested.yes) return;
-    if (!dialog.asks()) throw data_refusal("without a terminal, this command needs --yes");
+    if (!dialog.asks()) throw for_lack_of_answer(data_refusal("without a terminal, this command needs --yes"));
     while (true) {
         std::string const answer(trim(dialog.read_answer({"Continue?", QuestionKind::plan, "", " [y/N/edit]: "})));
         if (answer == "y" || answer == "Y" || answer == "yes") return;

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
 #include "clusterd/features/protect/command/protection.hpp"
+#include "clusterd/features/protect/command/review.hpp"
 #include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/features/standby/command/compare_verb.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
@@ -93,7 +94,7 @@ ProtectedServer protect_server_for(Options const& options, ServerNeed need, NewD
         server = {outcome.group, true, outcome.changed};
     });
     bool const is_unchanged = failure && failure->code != exit_failed && failure->code != exit_interrupted &&
-                              Daemon(options.socket).get("/v1/config") == xml;
+                              !lacks_answer(*failure) && Daemon(options.socket).get("/v1/config") == xml;
     bool const goes_on =
         is_unchanged && need.may_run_on_both && (present != nullptr || runs_on_peer(options, requested.units.front()));
     if (failure && !goes_on) throw Stop{*failure};

@@ -123,13 +123,15 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
     if (addition.kind != editing::Addition::Kind::share) return std::nullopt;
     bool const is_smb = share_of(addition).attributes["protocol"] == "smb";
     if (share.no_sync && !is_smb) throw Stop{exit_usage, "--no-sync needs '--protocol smb'"};
-    bool const can_protect =
-        protect::can_protect_here(options) && with_files && choices.confirm.empty() && !choices.revision && !addition.depends;
+    bool const can_protect = protect::can_protect_here(options) && !share.no_protect && with_files && choices.confirm.empty() &&
+                             !choices.revision && !addition.depends;
     if (!share.storage.empty() && !can_protect)
         throw Stop{exit_usage,
-                   "--storage needs root on a node with apt or dnf, and excludes --no-files, --depends, --confirm and --revision"};
+                   "--storage needs root on a node with apt or dnf, and excludes --no-protect, --no-files, --depends, --confirm "
+                   "and --revision"};
     if (!share.writers.empty() && !can_protect)
-        throw Stop{exit_usage, "--writers needs root on a node, and excludes --no-files, --depends, --confirm and --revision"};
+        throw Stop{exit_usage,
+                   "--writers needs root on a node, and excludes --no-protect, --no-files, --depends, --confirm and --revision"};
     if (id_of_writers(share.writers) && is_smb && !share_of(addition).attributes.contains("valid-users"))
         addition.attributes.emplace_back("valid-users", "@" + share.writers);
     if (can_protect && !is_smb) choose_nfs_server(addition);

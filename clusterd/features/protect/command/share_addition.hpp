@@ -11,6 +11,7 @@ struct ShareChoices {
     std::string storage;
     std::string writers;
     bool no_sync = false;
+    bool no_protect = false;
 };
 
 // Completes `addition`, and sets `choices.yes` once the user has accepted a plan. It returns an exit code if the command has ended.

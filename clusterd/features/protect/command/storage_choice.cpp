@@ -7,6 +7,7 @@
 #include "clusterd/features/data/command/mirrors/group_volume.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_tools.hpp"
 #include "clusterd/features/protect/command/own_command.hpp"
+#include "clusterd/features/protect/command/review.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/text/console_reports.hpp"
 #include "config/attributes.hpp"
@@ -104,8 +105,9 @@ void settle_for_copies(TerminalPair const& pair, std::string const& obstacle) {
         "loses the last writes: normally 5 s of them, and at most 30 s.",
         trim_end(obstacle, ". "));
     if (!pair.dialog.asks())
-        throw data_refusal(fmt::format("no {} To accept that, run:\n  {}\nOr remove that obstacle, and repeat the command", facts,
-                                       own_command_with("--storage", "copy", true)));
+        throw for_lack_of_answer(
+            data_refusal(fmt::format("no {} To accept that, run:\n  {}\nOr remove that obstacle, and repeat the command", facts,
+                                     own_command_with("--storage", "copy", true))));
     for (std::string const text = "No " + facts; std::string_view const line : split_lines(text))
         pair.dialog.say(std::string(line));
     if (!pair.dialog.ask_yes_or_no("Use copies?")) throw Stop{exit_failed, "the command was cancelled"};

@@ -13,6 +13,7 @@
 #include "clusterd/features/protect/command/own_command.hpp"
 #include "clusterd/features/protect/command/package_supply.hpp"
 #include "clusterd/features/protect/command/peer_check.hpp"
+#include "clusterd/features/protect/command/review.hpp"
 #include "clusterd/features/protect/command/services_plan.hpp"
 #include "clusterd/features/protect/command/stored_database.hpp"
 #include "clusterd/features/protect/machine/containers/containers.hpp"
@@ -33,6 +34,7 @@
 #include "clusterd/wire/actions/setup/machine.hpp"
 #include "config/attributes.hpp"
 #include "config/credential_files.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/edit/sync_mounts.hpp"
 #include "config/file_sets.hpp"
 #include "config/resource_types/data.hpp"
@@ -103,7 +105,6 @@ public:
         preview_requirements();
         list_differences(site_.pair, found_, false);
         preview_configuration();
-        found_.is_interactive = site_.pair.dialog.asks() && !found_.request.requested.yes;
         survey_answers(site_, found_);
         return std::move(found_);
     }
@@ -223,7 +224,8 @@ private:
                 known.push_back(fmt::format("{} ({})", address, group.name));
         std::string const choices = known.empty() ? "" : ", or one of these to join its group: " + listed(known);
         if (!site_.pair.dialog.asks())
-            throw Stop{exit_usage, "--address is missing. Name an unused address for the application's clients" + choices};
+            throw for_lack_of_answer(
+                {exit_usage, "--address is missing. Name an unused address for the application's clients" + choices});
         site_.pair.say("The application's clients need a virtual IP address. Name an unused one" + choices + ".");
         return requested.address = site_.pair.dialog.ask("Address", "", [](std::string const& text) {
             auto const address = parse_address(text.substr(0, text.find('/')));
@@ -331,13 +333,12 @@ private:
                gets_filesystem(site_.pair, find_group(spec_, group_), requested_.storage);
     }
 
-    // Released scripts rely on replication, so only a person is offered the other way. True if the options have changed.
+    // Keeps the databases with the other data where that is chosen or suitable. True if the options have changed.
     bool stores_databases() {
         Request& request = found_.request;
-        bool const proposes = request.replicate.empty() && site_.pair.dialog.asks() && !requested_.dry_run;
         std::size_t const before = request.stored.size();
         for (std::string const& unit : found_.plan.databases)
-            if (request.replicate == "no" || (proposes && suits_storage(unit)))
+            if (request.replicate == "no" || (request.replicate.empty() && suits_storage(unit)))
                 request.stored[unit] = notes_on_stored_database(
                     unit, adoption_options(unit, here().name, request.root_password_file), ask_through(site_.pair));
         return request.stored.size() > before;
@@ -354,8 +355,6 @@ private:
         if (!found_.request.replicate.empty()) return;
         if (!found_.request.stored.empty())
             plan.add_note("To replicate the database instead, ", "add '--replicate yes'.", "go back and choose that.");
-        if (!plan.databases.empty() && suits_storage(plan.databases.front()))
-            plan.notes.emplace_back("To keep the database unchanged, on the same storage as the other data, add '--replicate no'.");
     }
 
     // A group has one replicated resource, and Redis is more often a cache than the others are. False if the options have changed.
@@ -600,6 +599,8 @@ private:
         auto const whole =
             extended ? with_application(*extended, found_.plan, found_.address, copy_storage, {}) : extended.failure();
         if (!whole) throw data_refusal(whole.error());
+        auto const finishes = [this](std::string const& xml) { return editing::without_finishing(xml, group_) != xml; };
+        if (finishes(*extended) && !finishes(whole->xml)) found_.plan.notes.emplace_back(editing::end_of_finishing_note);
         found_.initial_xml = *extended;
         found_.changes_configuration = *extended != active;
         Spec const planned = parsed_configuration(whole->xml).spec;

@@ -28,7 +28,6 @@ struct Protection {
     bool changes_configuration = false;
     std::vector<procedures::ServiceAnswer> answers = {};  // The application gave them before any change.
     std::string database_port = {};                       // Of the plan's database, if it has one.
-    bool is_interactive = false;
 
     bool installs() const { return !surroundings.equipment.installed.empty(); }
     bool equips() const {
@@ -40,10 +39,8 @@ struct Protection {
         return !plan.services.empty() || !plan.containers.empty() || !plan.data.empty() || !plan.databases.empty() ||
                !plan.settings.empty() || !plan.synced.empty();
     }
-    // Released scripts rely on the test, so only a person is spared it when nothing restarts.
-    bool tests() const {
-        return (is_interactive ? restarts() : plan.changes() || installs()) && plan.left.empty() && !request.requested.no_test;
-    }
+    // A test interrupts the clients, so a change that restarts nothing gets none.
+    bool tests() const { return restarts() && plan.left.empty() && !request.requested.no_test; }
 };
 
 // With `observed`, the application is not observed again.

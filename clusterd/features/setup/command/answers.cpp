@@ -92,12 +92,14 @@ std::optional<Error> check_database_choices(Answers const& answers) {
 }
 
 std::optional<Error> check_application_choices(Answers const& answers) {
+    if (answers.no_service && !answers.services.empty()) return Error{"'--service none' excludes other services"};
     if (answers.protect.empty()) {
         if (!answers.replicate.empty()) return Error{"--replicate needs --protect"};
         if (answers.storage.empty() && answers.with.empty() && answers.without.empty()) return std::nullopt;
         return Error{"--storage, --with and --without need --protect"};
     }
     if (!answers.from.empty() || answers.undo) return Error{"a cut-over gets the groups from the old manager. Omit --protect"};
+    if (answers.no_protect) return Error{"--no-protect excludes --protect, and a service together with a database"};
     if (!answers.port.empty() || answers.no_files || !answers.finish_connections.empty() || !answers.primary.empty())
         return Error{
             "an application is protected whole, from this machine. Omit --port, --no-files, --finish-connections and --primary"};
@@ -143,6 +145,13 @@ Result<ThirdVote> take_vote_choice(std::string const& line, Answers& answers) {
     answers.*choice->place = place;
     answers.fence_parameters = std::move(parameters);
     return choice->vote;
+}
+
+void interpret_options(Answers& answers) {
+    answers.no_service = std::erase(answers.services, "none") > 0;
+    bool const has_database = !answers.database.empty();
+    recognise_application(answers);
+    if (has_database && !answers.protect.empty() && answers.replicate.empty()) answers.replicate = "yes";
 }
 
 void recognise_application(Answers& answers) {

@@ -42,6 +42,9 @@ struct Answers {
 
     std::string package = {};
 
+    bool no_service = false;  // The user has chosen `--service none`.
+    bool no_protect = false;
+
     ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.
 };
@@ -85,6 +88,9 @@ Result<ThirdVote> take_vote_choice(std::string const& line, Answers& answers);
 // Two database servers that are not replicated would have different data. Unless the user says that the data is shared,
 // such a service therefore becomes `database`.
 void recognise_database(Answers& answers);
+
+// Follows what the options mean together: `--service none` names no service, and an application's --database is replicated.
+void interpret_options(Answers& answers);
 
 // Services together with a database or with --protect are one application, so they all become `protect`.
 void recognise_application(Answers& answers);

@@ -62,9 +62,10 @@ void offer_protection(Session& session) {
     Answers whole = answers;
     whole.protect = std::exchange(whole.services, {});
     std::string const reason = state.empty() ? lack_of_services(session.facts) : protect::state_sentence(answers.services, state);
-    bool const can_offer =
-        session.dialog.asks() && running_units_of(session.facts[0]).size() == answers.units().size() && !check_answers(whole);
-    if (!reason.empty() && can_offer && protect::accepts_protection(session.dialog, reason)) {
+    bool const can_offer = running_units_of(session.facts[0]).size() == answers.units().size() && !check_answers(whole);
+    // If the other machine only lacks the service, the survey fails anyway, and names the cause.
+    bool const has_question = !state.empty() || (!reason.empty() && session.dialog.asks());
+    if (can_offer && has_question && protect::accepts_protection(session.dialog, reason, "use --protect in place of --service")) {
         answers = std::move(whole);
         return;
     }

@@ -40,7 +40,7 @@ void offer_access(Session& session) {
     session.dialog.say(fmt::format(
         "Members of the group {} can see, move and stop the cluster's services without sudo. Only root changes the configuration.",
         operators_group));
-    if (session.dialog.ask_yes_or_no("Add " + users + " to that group?")) session.operators = operators;
+    if (session.dialog.ask_yes_or_no("Add " + users + " to that group?", "no")) session.operators = operators;
 }
 
 std::string describe_access(Session const& session) {

@@ -38,7 +38,6 @@ struct Plan {
     std::map<std::string, int> further_ports = {};  // Those of the other units, from their profiles.
     bool shares_data = false;
     Duration finish_connections{0};  // Unless it is 0, the units are warm.
-    bool could_finish_connections = false;
     Timing timing;
 
     ThirdVote vote = ThirdVote::none;
@@ -86,7 +85,6 @@ int proposed_port(PairFacts const& facts, Plan const& plan);
 std::vector<std::string> resource_units(PairFacts const& facts);
 
 Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts, Profiles const& profiles);
-bool proposes_finishing(Answers const& answers, PairFacts const& facts, Profiles const& profiles);
 
 // The units that setup looks for if the user names none: those that may run warm, with the stateless ones first.
 std::vector<std::string> usual_services(Profiles const& profiles);

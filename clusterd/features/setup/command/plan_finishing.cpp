@@ -24,19 +24,14 @@ std::vector<std::string> usual_services(Profiles const& profiles) {
     return units;
 }
 
-bool proposes_finishing(Answers const& answers, PairFacts const& facts, Profiles const& profiles) {
+Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts, Profiles const& profiles) {
+    if (auto const chosen = parse_duration(standard_duration(answers.finish_connections).value_or(answers.finish_connections)))
+        return *chosen;
     auto const is_suitable = [&profiles](MachineFacts const& machine) {
         return !machine.units.empty() &&
                std::ranges::all_of(machine.units, [&](UnitFacts const& unit) { return is_running_warm(unit, profiles); });
     };
-    return answers.finish_connections.empty() && answers.shares_data != "yes" && std::ranges::all_of(facts, is_suitable);
-}
-
-// Such a group refuses resources that a script for version 0.2.0 may add next, so a person must have accepted the proposal.
-Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts, Profiles const& profiles) {
-    if (auto const chosen = parse_duration(standard_duration(answers.finish_connections).value_or(answers.finish_connections)))
-        return *chosen;
-    return std::chrono::seconds(!answers.yes && !answers.dry_run && proposes_finishing(answers, facts, profiles) ? 60 : 0);
+    return std::chrono::seconds(answers.shares_data != "yes" && std::ranges::all_of(facts, is_suitable) ? 60 : 0);
 }
 
 }  // namespace clusterd::tool::setup

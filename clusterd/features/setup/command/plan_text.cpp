@@ -56,8 +56,6 @@ std::vector<PlanRow> describe_plan(Plan const& plan) {
              fmt::format("Open connections get {} to finish after a planned move. That is the one exception: the old "
                          "node's server runs until then, without the address. To forbid that, add '--finish-connections 0s'.",
                          format_duration(plan.finish_connections))});
-    else if (plan.could_finish_connections)
-        rows.push_back({"Moves", "A planned move resets open connections. To let them finish, add '--finish-connections 60s'."});
     return rows;
 }
 

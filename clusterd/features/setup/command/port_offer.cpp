@@ -26,11 +26,12 @@ enum class OfferOutcome : std::uint8_t { closed, opened, would_open };
 // The first answer holds for the whole command.
 bool agrees_to_rules(Session& session) {
     if (!session.allows_rules) {
-        if (session.command == "setup" && !session.replaces_node)
+        if (session.dialog.asks() && session.command == "setup" && !session.replaces_node)
             session.say(
                 "Your answer also holds for the ports of further links, the witness and replication. Each rule admits only a "
                 "node.");
-        session.allows_rules = session.dialog.ask_yes_or_no("Add these rules now?");
+        session.allows_rules =
+            session.dialog.ask_yes_or_no(session.answers.dry_run ? "Plan with these rules?" : "Add these rules now?", "no");
     }
     return *session.allows_rules;
 }
@@ -48,14 +49,13 @@ OfferOutcome offer_openings(Session& session, std::vector<PortOpening> const& wa
         openings.push_back(opening);
     }
     if (openings.empty()) return OfferOutcome::closed;
-    if (!session.answers.open_ports && !dialog.asks()) {
+    if (!session.opened_ports && !session.answers.dry_run && (session.answers.open_ports || dialog.asks()))
+        dialog.say("The rules are permanent, but they are removed if " + session.command + " does not finish.");
+    if (!session.answers.open_ports && !agrees_to_rules(session)) {
         dialog.say("With --open-ports, " + session.command + " adds these rules.");
         return OfferOutcome::closed;
     }
     if (session.answers.dry_run) return OfferOutcome::would_open;
-    if (!session.opened_ports)
-        dialog.say("The rules are permanent, but they are removed if " + session.command + " does not finish.");
-    if (!session.answers.open_ports && !agrees_to_rules(session)) return OfferOutcome::closed;
     dialog.say("Adding the rules");
     session.opened_ports = true;
 

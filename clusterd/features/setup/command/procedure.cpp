@@ -271,7 +271,7 @@ int run_witness_connect(Options const& options, Answers answers) {
 }
 
 int run_setup(Options const& options, Answers answers) {
-    recognise_application(answers);
+    interpret_options(answers);
     if (auto const error = check_answers(answers)) throw Stop{exit_usage, error->message};
     if (!answers.from.empty() || answers.undo) return begin_cutover(options, answers);
     Dialog const dialog(options.json, answers.yes);

@@ -128,7 +128,6 @@ void ask_for_peer(Session& session) {
 
 void ask_for_service(Session& session) {
     Answers& answers = session.answers;
-    if (!session.dialog.asks()) return;
     if (answers.address.empty())
         answers.address =
             session.dialog.ask("Virtual IP address (an unused address for clients)", "", [&](std::string const& text) {
@@ -137,7 +136,13 @@ void ask_for_service(Session& session) {
                 auto const placed = place_address(text, session.facts, trial);
                 return placed ? std::nullopt : std::optional(Error{"cannot be used: " + placed.error()});
             });
-    if (!answers.services.empty() || !answers.database.empty() || !answers.protect.empty()) return;
+    if (answers.no_service || !answers.services.empty() || !answers.database.empty() || !answers.protect.empty()) return;
+    std::string const guess = proposed_service(session);
+    // Setup stops the service on the other machine and replaces its files there, so a guess is not enough.
+    if (!guess.empty() && !session.dialog.asks())
+        throw Stop{exit_usage, fmt::format("--service is missing, and both machines have {0}. Add '--service {0}' to move it with "
+                                           "the address, or '--service none' to move only the address",
+                                           guess)};
     auto const validate = [&](std::string const& text) -> std::optional<Error> {
         if (text == "none" || !database_type_of(text).empty()) return std::nullopt;
         if (auto error = check_service(text)) return error;
@@ -149,7 +154,7 @@ void ask_for_service(Session& session) {
         return usable ? std::nullopt : std::optional(Error{"cannot be used: " + usable.error()});
     };
     std::string const service =
-        session.dialog.ask("systemd service that moves with the address, or 'none'", proposed_service(session), validate);
+        session.dialog.ask("systemd service that moves with the address, or 'none'", guess.empty() ? "none" : guess, validate);
     if (service != "none") answers.services = {service};
 }
 

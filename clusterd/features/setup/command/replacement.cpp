@@ -32,7 +32,7 @@ void confirm_replacement(Session& session) {
     if (session.answers.dry_run || !session.dialog.asks()) return;
     if (!session.answers.keep_key) {
         session.dialog.say(std::string(danger_of_old_key) + " A new key locks it out, and interrupts nothing.");
-        session.answers.keep_key = !session.dialog.ask_yes_or_no("Rotate the key afterwards?");
+        session.answers.keep_key = !session.dialog.ask_yes_or_no("Rotate the key afterwards?", "yes");
     }
     session.confirm();
     // The old machine may have returned, or packages may have been installed, while the question was open.

@@ -98,11 +98,12 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--address", answers->address, "The virtual IP address: an unused address that clients will use")
         .type_name("ADDRESS");
     verb.add_option("--service", answers->services,
-                    "A systemd service that moves with the address. Repeat the option for more services")
+                    "A systemd service that moves with the address, or 'none'. Repeat the option for more services")
         .type_name("UNIT");
     verb.add_option("--protect", answers->protect,
                     "A running application to protect with its data, files and jobs. Repeat the option for each of its units")
         .type_name("UNIT");
+    verb.add_flag("--no-protect", answers->no_protect, "Move only the services, even if their state stays behind");
     protect::add_plan_options(verb, answers->storage, answers->replicate, answers->with, answers->without);
     verb.add_option("--database", answers->database, "Adopt this database server, and replicate it to the other machine")
         .type_name("postgres|mariadb|redis");
@@ -121,8 +122,8 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--port", answers->port, "The TCP port for the first service's health check, or 'none' (default: detected)")
         .type_name("PORT");
     verb.add_option("--finish-connections", answers->finish_connections,
-                    "How long open connections may finish after a move (default: 0s, but an interactive setup proposes 60s for web "
-                    "servers and proxies)")
+                    "How long open connections may finish after a move (default: 60s for web servers and proxies that run "
+                    "on both machines, and otherwise 0s)")
         .type_name("DURATION")
         .excludes(from);
     verb.add_option("--name", answers->name, "The cluster's name (default: both host names)").type_name("TEXT");

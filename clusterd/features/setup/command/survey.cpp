@@ -105,17 +105,17 @@ void choose_port(Session& session) {
         for (Profile& profile : plan.profiles)
             if (matches_any(profile.units, plan.units.front())) profile.check.reset();
     auto const check = profile_of_unit(plan.profiles, plan.units.front()).check;
-    if (plan.port == 0 && session.answers.port.empty() && !session.dialog.asks() && (!check || check->port != 0))
+    if (plan.port == 0 && session.answers.port.empty() && proposal == 0 && (!check || check->port != 0))
         plan.warnings.push_back(plan.units.front() +
                                 " gets no health check, because it does not listen on a TCP port that clients "
                                 "could reach at the virtual address. If it will, name the port with --port.");
 }
 
-// A script gets the cautious timing, because nobody reads the reason for the proposal.
+// A needless failover is cheap only for a group without data.
 bool accepts_needless_failovers(Session const& session) {
     Answers const& answers = session.answers;
-    return session.dialog.asks() && !session.plan.shares_data && answers.database.empty() && answers.protect.empty() &&
-           answers.from.empty() && session.state_left_behind.empty();
+    return !session.plan.shares_data && answers.database.empty() && answers.protect.empty() && answers.from.empty() &&
+           session.state_left_behind.empty();
 }
 
 void choose_timing(Session& session) {
@@ -251,7 +251,6 @@ void survey(Session& session) {
     inspect_nodes(session, answers.units());
     inspect_accounts(session);
     plan.units = resource_units(session.facts);
-    plan.could_finish_connections = proposes_finishing(answers, session.facts, plan.profiles);
     plan.finish_connections = time_to_finish_connections(answers, session.facts, plan.profiles);
     value_or_stop(compare_units(session.facts, plan.shares_data, plan.warnings));
 

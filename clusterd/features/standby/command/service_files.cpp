@@ -82,7 +82,7 @@ Result<editing::Edit> ServiceFiles::edit(std::string const& xml, Spec const& spe
 void ServiceFiles::before_apply() const {
     if (lacking_include_.empty()) return;
     setup::Dialog const dialog(options_.json, choices_.yes);
-    if (dialog.asks() && !dialog.ask_yes_or_no("Add that line to smb.conf?")) return;
+    if (!dialog.ask_yes_or_no("Add that line to smb.conf?", "yes")) return;
     Daemon daemon(options_.socket);
     for (std::string const& node : lacking_include_) ask_duty(daemon, "compare/include-shares", "{}", node);
 }

@@ -50,6 +50,7 @@ struct EditRequest {
     std::string port;
     bool read_only = false;
     bool no_files = false;
+    bool no_protect = false;
     std::string primary, root_password_file;
     std::string removed;
     bool hand_back = false;
@@ -214,9 +215,10 @@ int add_resource(Options const& options, EditRequest request) {
     if (addition.kind == Addition::Kind::service) {
         // `protect` has none of these options.
         bool const may_offer = addition.attributes.empty() && addition.name.empty() && !addition.depends && !addition.port &&
-                               addition.health_url.empty() && addition.interface.empty() && !request.no_files && !request.dry_run &&
-                               request.choices.confirm.empty() && !request.choices.revision;
-        if (auto const code = protect::offer_for_addition(options, addition, request.choices, may_offer)) return *code;
+                               addition.health_url.empty() && addition.interface.empty() && !request.no_files &&
+                               !request.no_protect && request.choices.confirm.empty() && !request.choices.revision;
+        if (auto const code = protect::offer_for_addition(options, addition, request.choices, may_offer, request.dry_run))
+            return *code;
     }
     if (std::string const type = database_type_of(addition.subject); addition.kind == Addition::Kind::service && !type.empty())
         fmt::print(stderr,
@@ -297,6 +299,8 @@ void add_share_options(Syntax const& share, EditRequest& request) {
         .add_option("--writers", request.share.writers,
                     "A Unix group that gets the directory if it is new. SMB then admits only the group's members")
         .type_name("NAME");
+    share.add_flag("--no-protect", request.share.no_protect,
+                   "Leave the server running on both nodes, even if its state and the files stay behind");
     share.add_flag("--read-only", request.read_only, "Clients can only read");
     share
         .add_option("--storage", request.share.storage,
@@ -358,6 +362,8 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
                     "The TCP port for the health check, or 'none' (default: the running service's lowest port)")
         .type_name("PORT")
         .excludes(url);
+    service.add_flag("--no-protect", request->no_protect,
+                     "Add only the unit, even if its state stays behind or the other node lacks it");
 
     Syntax const address = command("address", Addition::Kind::address, "Add a virtual IP address");
     address.add_option("ADDRESS", subject, "The address, such as 10.0.0.100 or 10.0.0.100/24").required();

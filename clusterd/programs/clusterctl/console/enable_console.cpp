@@ -156,7 +156,7 @@ void offer_permanent_console(Options const& options) {
         dialog.print("\n");
         dialog.say(
             "The web console shows the pair in a browser, and can do the usual jobs there. It listens on port 7781 of both nodes.");
-        if (!dialog.ask_yes_or_no("Turn the web console on?"))
+        if (!dialog.ask_yes_or_no("Turn the web console on?", "no"))
             return dialog.say("'clusterctl console --enable' turns it on later.");
         ConsoleSetup const wanted{.administrators = ask_for_administrator(dialog)};
         report_switch(options, true, wanted, switch_nodes(options, true, wanted));

@@ -49,12 +49,13 @@ std::string Dialog::ask_secret(std::string const& question) const {
     return read_answer({question, QuestionKind::secret});
 }
 
-bool Dialog::ask_yes_or_no(std::string const& question) const {
+bool Dialog::ask_yes_or_no(std::string const& question, std::string const& proposal) const {
     auto const validate = [](std::string const& text) -> std::optional<Error> {
         if (text == "yes" || text == "y" || text == "Y" || text == "no" || text == "n" || text == "N") return std::nullopt;
         return Error{"is neither yes nor no"};
     };
-    std::string const answer = ask_until_valid({question, QuestionKind::yes_or_no, "", " (yes/no): "}, validate);
+    std::string const prompt_end = proposal.empty() ? " (yes/no): " : " (yes/no) [" + proposal + "]: ";
+    std::string const answer = ask_until_valid({question, QuestionKind::yes_or_no, proposal, prompt_end}, validate);
     return answer.starts_with('y') || answer == "Y";
 }
 

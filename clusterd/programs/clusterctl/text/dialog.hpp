@@ -30,8 +30,8 @@ public:
     std::string ask(std::string const& question, std::string const& proposal, Validator const& validate) const;
     // The answer is not shown, and may be empty.
     std::string ask_secret(std::string const& question) const;
-    // There is no proposal.
-    bool ask_yes_or_no(std::string const& question) const;
+    // The proposal is "yes" or "no". Without one, the caller must check asks(), and otherwise fail with the option that decides.
+    bool ask_yes_or_no(std::string const& question, std::string const& proposal = {}) const;
     // Any line, also an empty one. The caller has checked asks().
     std::string read_answer(UserQuestion const& question) const;
 

@@ -109,7 +109,7 @@ def production(broker):
     for node in broker.pair.both:
         start_broker(node, 700 + node.number)
     broker.publish("before-the-cluster")
-    broker.pair.setup("--service", "mosquitto")
+    broker.pair.setup("--service", "mosquitto", "--no-protect")
     broker.address = SERVICE
     broker.apply(f'<group name="{broker.group("alpha")["name"]}"', '<group name="mqtt"')
     if broker.storage == "volume":

@@ -164,7 +164,7 @@ def follow_offer(pair, server):
     put_into_production(pair, server)
     screen = alpha.clusterctl(*SETUP, "--service", server.unit, code=5)
     expect(server.reason in screen and "mirror" in screen, "the server's name, and a mirror", screen)
-    alpha.clusterctl(*SETUP, "--group", "db")
+    alpha.clusterctl(*SETUP, "--service", "none", "--group", "db")
     screen = alpha.clusterctl("add", "database", server.kind, "--address", SERVICE, "--yes", code=5)
     for command in re.search("run: (.*)", screen)[1].replace("mirror", "copy").split(" && "):
         alpha.clusterctl(*command.split()[1:])

@@ -242,11 +242,10 @@ def test_join(pair):
 
 
 def test_paused_machine(pair):
-    """On a virtual machine, the proposed timing rides out a pause of 4 s. The pause here does not stop the node's clock."""
-    virtual = run(["systemd-detect-virt", "--vm"], check=False).returncode == 0
+    """The timing vm rides out a pause of 4 s. The pause here does not stop the node's clock."""
     began = time.monotonic()
     with pair.expecting(*CUT_OFF):
-        output = enter(pair.alpha, [*BASIC, "--quorum-disk", QUORUM, "--yes", *([] if virtual else ["--timing", "vm"])])
+        output = enter(pair.alpha, [*BASIC, "--quorum-disk", QUORUM, "--yes", "--timing", "vm", "--finish-connections", "0s"])
     say(f"SETUP disk: {time.monotonic() - began:.1f} s with the timing vm")
     expect("a permit of 6s" in output and "test failover took" in output, "the timing vm", output)
     nginx = pair.alpha.pids("nginx")

@@ -234,8 +234,7 @@ def test_replace_with_data(pair):
     def wait_until_ready():
         wait_for("the standby", lambda: alpha.run(["clusterctl", "check-standby"]), limit=120, every=2)
 
-    output = enter(pair.alpha, [*QUICK, "--quorum-disk", QUORUM, "--no-test"])
-    expect("--finish-connections 60s" in output, "a proposal, which must not keep other resources out of the group", output)
+    enter(pair.alpha, [*QUICK, "--quorum-disk", QUORUM, "--no-test"])
     alpha, secret = pair.alpha, "/etc/clusterd/secrets/pg"
     alpha.write(secret, "first-password\n", 0o600)
     alpha.write("/etc/clusterd/own", "NAME=alpha\n", 0o600)

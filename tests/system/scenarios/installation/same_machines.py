@@ -18,7 +18,7 @@ pytestmark = pytest.mark.pair(short_timers=True)
 WEB, PROXY, SHARE, DATABASE = (f"10.0.0.{number}" for number in range(100, 104))
 CLUSTER = min(glob.glob("*/main", root_dir="/etc/postgresql"), default="")
 PG = "/etc/postgresql/" + CLUSTER
-SETUP = " ".join([*BASIC, "--yes --timing 6s --group web --quorum-disk", QUORUM])
+SETUP = " ".join([*BASIC, "--yes --timing 6s --finish-connections 0s --group web --quorum-disk", QUORUM])
 PSQL = "cd /; runuser -u postgres -- psql -Xqc"
 SITE = """server { listen 80; listen 443 ssl; root /var/www/html; return 200 "first";
   ssl_certificate /etc/letsencrypt/live/shop/fullchain.pem; ssl_certificate_key /etc/letsencrypt/live/shop/privkey.pem; }
@@ -96,7 +96,7 @@ def set_up(pair):
     pair.beta.write("/var/www/html/shop.html", "shop\n")
     has(shell(pair.alpha, f"clusterctl add service haproxy --yes --address {PROXY}"),
         'trial="yes"', "replaces these files on beta: /etc/haproxy/haproxy.cfg.", 'validate="/usr/sbin/haproxy -c -f')
-    shell(pair.alpha, f"clusterctl add share /srv/docs --protocol smb --set guest=yes --yes --address {SHARE}")
+    shell(pair.alpha, f"clusterctl add share /srv/docs --protocol smb --set guest=yes --no-protect --yes --address {SHARE}")
     status_has(pair, "has state in smbd.service")
     shell(pair.alpha, "clusterctl compare --acknowledge state:smbd.service")
     shell(pair.alpha, f"clusterctl add database postgres --cluster {CLUSTER} --password-file /etc/clusterd/secrets/pg --yes "

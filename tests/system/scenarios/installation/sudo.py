@@ -14,7 +14,7 @@ from tools import run
 PACKAGES = ("--install-recommends", "--fix-policy", "sudo", "nginx")
 PASSWORD = "it's a $ecret %s \"really\""
 SETUP = ["clusterctl", "setup", "--peer", ADDRESSES["beta"], "--address", SERVICE]
-SCRIPTED = [*SETUP, "--quorum-disk", QUORUM, "--timing", TIMING, "--yes"]
+SCRIPTED = [*SETUP, "--service", "none", "--quorum-disk", QUORUM, "--timing", TIMING, "--yes"]
 ADMINISTRATOR = """rm /root/.ssh/config; useradd -m -s /bin/bash -G sudo ann; mv /root/.ssh /home/ann; chown -R ann: /home/ann
     chmod 700 /home/ann/.ssh; echo 'PermitRootLogin no' >/etc/ssh/sshd_config.d/root.conf; systemctl restart ssh"""
 

@@ -24,7 +24,7 @@ class ReleasedPair(Site):
             alpha.write(f"/etc/systemd/system/{name}.service", IDLE_UNIT.format(name))
             alpha.sh(f"systemctl enable --now {name}; echo kept >/var/lib/{name}/word")
         self.pair.flush()
-        self.pair.setup("--protect", "notes", "--storage", "mirror")
+        self.pair.setup("--protect", "notes", "--storage", "mirror", "--replicate", "yes")
         alpha.clusterctl("protect drafts --address 10.0.0.101 --storage copy --no-test --yes")
         alpha.clusterctl("protect", "letters", *self.pair.storage_for("letters"), "--address", "10.0.0.102", "--no-test", "--yes")
         xml = alpha.clusterctl("show config")

@@ -137,14 +137,15 @@ def test_offers(pair):
 
 @pytest.mark.pair(**options_for(OwnUnit))
 def test_conversion(pair):
-    """With --yes, `setup` and `add service` only warn. `protect UNIT` then adds the rest, and remembers what is left out."""
+    """With --no-protect, `setup` and `add service` only warn. `protect UNIT` then adds the rest, and remembers what is left out."""
     app = started(pair, OwnUnit)
     alpha, beta = app.alpha, app.beta
     beta.sh(INSTALL + " ".join(app.packages) + "; useradd --system shop; mkdir /opt/shop")
     for path in ("/opt/shop/server", "/etc/systemd/system/shop.service"):
         beta.write(path, alpha.sh("cat " + path), 0o755 if path.startswith("/opt") else 0o644)
     beta.systemctl("daemon-reload")
-    has(alpha.clusterctl(*SETUP, "--service", "shop", "--yes"), "/var/lib/shop", "run: clusterctl protect shop", "No failover was")
+    has(alpha.clusterctl(*SETUP, "--service", "shop", "--no-protect", "--yes"),
+        "/var/lib/shop", "run: clusterctl protect shop", "No failover was")
     result = json.loads(alpha.clusterctl("protect", "shop", "--without", "/var/lib/shop", "--yes", "--json"))
     expect(not result["tested"] and result["jobs"] == ["report.timer"], "the timer, and no test", result)
     result = json.loads(alpha.clusterctl("protect", "shop", "--yes", "--json"))
@@ -159,7 +160,7 @@ def test_conversion(pair):
     alpha.clusterctl("is-owner", "shop")
     audit(app)
     handed_back(app, alpha, "shop", "report.timer")
-    has(alpha.clusterctl("add", "service", "shop", "--address", SERVICE, "--dry-run"),
+    has(alpha.clusterctl("add", "service", "shop", "--address", SERVICE, "--no-protect", "--dry-run"),
         "/var/lib/shop would not follow", f"To protect it, run: clusterctl protect shop --address {SERVICE}")
 
 

@@ -30,7 +30,7 @@ def test_a_move_leaves_a_share_behind(pair: Pair) -> None:
     alpha.run(["tee", "-a", "/etc/samba/smb.conf"], input=SHARES)
     alpha.sh("systemctl restart smbd")
     alpha.write("/srv/Büro Daten/letter", "Dear Ann\n")
-    pair.setup("--service", "smbd")
+    pair.setup("--service", "smbd", "--no-protect")
     await_state_finding(alpha, "/var/lib/samba")
     assert not findings(alpha, "server-warning")
     alpha.clusterctl("move", "smbd", "beta", "--force")
@@ -55,7 +55,7 @@ def test_status_agrees_with_a_client_of_each_share(pair: Pair) -> None:
     alpha = pair.alpha
     for node in pair.both:
         node.sh("mkdir -m 777 /srv/open; useradd ann; printf 'secret\\nsecret\\n' | smbpasswd -s -a ann")
-    pair.setup("--service", "smbd")
+    pair.setup("--service", "smbd", "--no-protect")
 
     def opens(share: str) -> bool:
         return "NT_STATUS" not in alpha.sh(f"smbclient //127.0.0.1/{share} -U ann%secret -c ls 2>&1 || true")

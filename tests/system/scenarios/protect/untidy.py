@@ -117,7 +117,7 @@ class AddedMosquitto(Mosquitto):
         self.alpha.sh("systemctl stop mosquitto; rm -f /var/lib/mosquitto/*; systemctl start mosquitto")
         self.beta.sh("DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends mosquitto\n"
                      "systemctl disable --now mosquitto")
-        print(self.alpha.sh(f"clusterctl add service mosquitto --group mosquitto --address {self.service_address} --yes 2>&1"))
+        self.alpha.clusterctl(f"add service mosquitto --group mosquitto --address {self.service_address} --no-protect --yes")
         finding = await_state_finding(self.alpha, "/var/lib/mosquitto")
         expect("'clusterctl protect mosquitto'" in finding["next"], "the command", finding)
         self.alpha.sh(finding["next"].rpartition(": ")[2])

@@ -11,6 +11,7 @@
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/text/verdict_text.hpp"
+#include "config/edit/finishing.hpp"
 #include "config/edit/storage_addition.hpp"
 #include "config/parse.hpp"
 
@@ -169,8 +170,9 @@ private:
     CheckedFile place_volume() {
         edit_.notes.clear();
         if (find_group(survey_.active.spec, edit_.group) != nullptr)
-            edit_.xml =
-                procedures::value_or_stop(editing::with_storage_lines(survey_.active.xml, edit_.group, edit_.added), exit_refused);
+            edit_.xml = procedures::value_or_stop(
+                editing::with_storage_lines(editing::without_overlap(survey_.active.xml, edit_.group), edit_.group, edit_.added),
+                exit_refused);
         for (Problem const& problem : parse_config(edit_.xml, "the new configuration").problems)
             if (!problem.warning) throw mirror_refusal(problem.message);
         return parsed_configuration(edit_.xml);
