@@ -88,7 +88,6 @@ struct Conditions {
     std::array<bool, 2> cable_cut{};            // The node reaches neither the gateway nor the other node's addresses.
     bool gateway_down = false;
     double gateway_loss = 0;                    // The share of the probes that the gateway ignores.
-    bool old_heartbeats = false;                // They claim no groups, like those of version 0.2.0.
     bool lan_split = false;                     // Both nodes may reach the gateway, but not each other's addresses.
     std::array<std::set<std::string>, 2> networks_down;  // some of them, by name
     std::array<std::set<std::string>, 2> cannot_run;     // resources that fail at each start

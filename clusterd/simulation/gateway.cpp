@@ -82,8 +82,7 @@ std::set<std::string> Cluster::silent_groups(Machine const& prober) {
     Machine const& peer = machine(other(prober.self));
     bool const peer_may_serve = permitted(peer.self) || (peer.node && !peer.frozen);
     bool const peer_needs_no_gateway = peer.stored && has_one_vote(*peer.stored);
-    bool const one_hears =
-        !conditions.old_heartbeats && now - std::max(memory.heard[0], memory.heard[1]) < 2 * spec().timing.heartbeat.count();
+    bool const one_hears = now - std::max(memory.heard[0], memory.heard[1]) < 2 * spec().timing.heartbeat.count();
     bool const partition = reaches_gateway(prober.self) && (reaches_gateway(peer.self) || peer_needs_no_gateway) &&
                            peer_may_serve && !nodes_hear_each_other() && !one_hears;
     std::set<std::string> silent;

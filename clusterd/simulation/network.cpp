@@ -35,7 +35,6 @@ void Cluster::arrive(NodeIndex from, int link, Heartbeat const& h) {
     bool const prompt = h.incarnation == machine(from).incarnation && clock(from) - h.sent < spec().timing.heartbeat;
     if (prompt && to.node && !to.frozen) memory.heard[at(to.self)] = now;
     event::HeartbeatReceived received{h, link};
-    if (conditions.old_heartbeats && h.offer.term == 0) received.heartbeat.offer = {};
     if (!setup.carries_cues && h.greeting.incarnation == 0) received.heartbeat.greeting = {};
     if (cue_of(received.heartbeat).announces_rest()) probe("a heartbeat announced a rest");
     if (to.powered) deliver(to, received);

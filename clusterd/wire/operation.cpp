@@ -29,9 +29,6 @@ BOOST_DESCRIBE_STRUCT(TaskResult, (), (state, message, code, client_ms, check, v
 
 namespace {
 
-// Released versions also recognize a greeting by these bytes, so greeting_json() must write this member first.
-constexpr std::string_view greeting_start = R"({"migrations":true,)";
-
 // apt takes a trailing minus for an order to remove the package.
 bool is_package_name(std::string const& name) {
     constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-._:";
@@ -102,12 +99,9 @@ std::string operations_json(std::vector<std::string> const& each_as_json) {
     return JsonObject{{"operations", json_array(each_as_json, JsonValue::encoded)}}.text();
 }
 
+// Version 0.7.0 recognizes a greeting by its first member.
 std::string greeting_json(std::vector<std::string> const& each_as_json) {
     return JsonObject{{"migrations", true}, {"operations", json_array(each_as_json, JsonValue::encoded)}}.text();
-}
-
-bool is_greeting(std::string_view text) {
-    return text.starts_with(greeting_start);
 }
 
 std::string job_order_json(JobOrder const& order) {

@@ -173,9 +173,8 @@ std::string_view word_for(State state);
 std::string order_json(Order const& order);
 std::string operation_json(Operation const& operation);
 std::string operations_json(std::vector<std::string> const& each_as_json);
-// The same for a peer that has just connected. It also says that this version can read the steps of a migration.
+// The same for a peer that has just connected. Without it, version 0.7.0 plans no migration.
 std::string greeting_json(std::vector<std::string> const& each_as_json);
-bool is_greeting(std::string_view text);
 std::string job_order_json(JobOrder const& order);
 std::string task_result_json(TaskResult const& result);
 

@@ -73,7 +73,8 @@ void add_ride_through(Scenario& scenario) {
         return change_configurations(scenario, without_freezing);
     bool const has_faults = is_ride_seed || random.chance(0.45);
     auto const takes_no_data = [](GroupSpec const& group) { return group.finish_connections > Duration{0}; };
-    bool const mirrors = has_faults && random.chance(0.6) && std::ranges::none_of(scenario.setup.config->spec.groups, takes_no_data);
+    bool const mirrors =
+        has_faults && random.chance(0.6) && std::ranges::none_of(scenario.setup.config->spec.groups, takes_no_data);
     change_configurations(scenario, [mirrors](Config const& plain) { return with_ride_through(plain, mirrors); });
     if (!has_faults || scenario.mode != Mode::storm) return;
     Ns const permit = scenario.setup.config->spec.timing.permit.count();

@@ -26,7 +26,8 @@ ConfigPtr with_tiebreaker(Config const& config, TiebreakerSpec::Kind kind) {
 
 TiebreakerSpec::Kind draw_tiebreaker(Scenario const& scenario) {
     Random random((scenario.seed * 2) + 28'000'000'007ULL);
-    if (scenario.seed >= first_special_seed || scenario.mode != Mode::storm || !random.chance(0.2)) return TiebreakerSpec::Kind::none;
+    if (scenario.seed >= first_special_seed || scenario.mode != Mode::storm || !random.chance(0.2))
+        return TiebreakerSpec::Kind::none;
     return random.chance(0.5) ? TiebreakerSpec::Kind::fence : TiebreakerSpec::Kind::gateway;
 }
 

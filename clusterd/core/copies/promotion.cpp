@@ -29,8 +29,8 @@ bool recovery_is_worth_waiting_for(CopySituation const& s, bool replays) {
 
 // A replica that is ready does not wait for the whole of a time limit that the user has not chosen.
 Duration time_for_server(CopySituation const& s, bool is_starting) {
-    bool const hurries = is_starting && !s.resource.written.start && !s.resource.traits.agent_replicates &&
-                         peer_is_ready(s) && !s.peer_is_blocked;
+    bool const hurries =
+        is_starting && !s.resource.written.start && !s.resource.traits.agent_replicates && peer_is_ready(s) && !s.peer_is_blocked;
     return hurries ? std::min(s.resource.online_timeout, start_beside_ready_peer) : s.resource.online_timeout;
 }
 

@@ -113,7 +113,6 @@ void take_probations_from_companions(Spec const& spec, GroupSpec const& group, D
     }
 }
 
-// An owner of version 0.3.0 reports no probation, and so ends it at once.
 std::vector<std::string> passed_probations(GroupSpec const& group, GroupDecision const& decided, Report const& of_owner) {
     std::vector<std::string> passed;
     for (ResourceSpec const& resource : group.resources) {

@@ -102,7 +102,7 @@ void TiebreakWatch::add_gateway_facts(Tiebreaker::Facts& facts) {
     }
 }
 
-// An older peer claims nothing, and not every group has a bit. Then only the number of the peer's groups shows a takeover.
+// Not every group has a bit among the claims. Then only the number of the peer's groups shows a takeover.
 void TiebreakWatch::find_contested_groups(Tiebreaker::Facts& facts) {
     contested_.clear();
     Heartbeat const* const peer = node_.membership.deaf_peer(node_.now);

@@ -369,10 +369,6 @@ private:
             if (auto killed = kill_processes(); !killed) return killed;
         if (auto const options = settings_.server_options()) options_ = *options;
         if (auto const stored = provenance_.identity()) identity_ = *stored;
-        // After a downgrade, version 0.2.0 may have started the running server, which replaced the seal.
-        if (auto const process = process_.status(); process && process->pid != 0 && identity_.sealed)
-            if (auto const intact = provenance_.seal_is_intact(); intact && !*intact)
-                (void)store({identity_.id, identity_.ends_with_process, identity_.origin, false});
         run_.clues_read = run_.log_read = run_.log_start = directory_.log_size(error_log());
         adopted_ = true;
         return Done{};

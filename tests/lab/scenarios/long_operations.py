@@ -59,7 +59,7 @@ def operations_beside_an_older_build(run):
             run.settled("alpha")
     run.alpha.ctl("drill", "web", "--yes", "--hard", check=True)
     run.settled("alpha")
-    run.expect("older clusterd" not in run.alpha.ctl("update", "--dry-run").stderr, "the peer is taken for too old")
+    run.expect("has not reported" not in run.alpha.ctl("update", "--dry-run").stderr, "the peer's operations are missing")
     run.lab.baseline = None
 
 

@@ -36,7 +36,8 @@ TEST(ServerChecks, SambaIsCheckedOnlyIfNothingElseChecksIt) {
 
 TEST(ServerChecks, AQueueLeavesAHangOnlyToACheckThatAsksTheScheduler) {
     auto const is_left = [](std::string const& check) {
-        Spec const spec = office_with("<print-queue name='q' device='ipp://p'/><service name='cups' unit='cups.service'>" + check + "</service>");
+        Spec const spec =
+            office_with("<print-queue name='q' device='ipp://p'/><service name='cups' unit='cups.service'>" + check + "</service>");
         return spec.groups.at(0).resources.at(0).attributes.contains("server-checked");
     };
     EXPECT_TRUE(is_left(""));

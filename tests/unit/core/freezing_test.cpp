@@ -188,8 +188,7 @@ TEST(Freezing, DelaysNoTakeoverFromAnOwnerThatHasFailedAlone) {
         pair.c.disk_fails(a, true);
         return pair.time_until([&] { return pair.serves(b); });
     };
-    for (bool const loses_power : {false, true})
-        EXPECT_LE(takeover_time(true, loses_power), takeover_time(false, loses_power));
+    for (bool const loses_power : {false, true}) EXPECT_LE(takeover_time(true, loses_power), takeover_time(false, loses_power));
 }
 
 }  // namespace

@@ -14,8 +14,7 @@ ConfigPtr checked_database(ReplicationMode mode, Duration permit) {
 }
 
 struct BurdenedPair : ReplicatedPair {
-    explicit BurdenedPair(NodeIndex node, ReplicationMode mode = ReplicationMode::sync,
-                          Duration permit = std::chrono::seconds(1))
+    explicit BurdenedPair(NodeIndex node, ReplicationMode mode = ReplicationMode::sync, Duration permit = std::chrono::seconds(1))
         : ReplicatedPair(checked_database(mode, permit)), owner(node) {
         start();
         for (NodeIndex const each : {alpha, beta}) cluster.set_storage(each, StorageFault::none);

@@ -464,16 +464,6 @@ TEST_F(GatewayVote, ARebootedStandbyTakesNothingFromADeafOwner) {
     EXPECT_EQ(pair->machine(second_node).node->decision()->id, decision->id) << "the group is taken and given back";
 }
 
-TEST_F(GatewayVote, AnOwnerGivesWayToADeafStandbyOfTheOlderVersion) {
-    start();
-    pair->conditions.old_heartbeats = true;
-    drop_frames_from(first_node);
-    for (int look = 0; look < 5; ++look) {
-        run(2 * one_second);
-        EXPECT_TRUE(runs(second_node, "web-ip") && !runs(first_node, "web-ip"));
-    }
-}
-
 TEST_F(GatewayVote, AJoinedNodeReportsAGatewayThatAnswersOnlySomeProbes) {
     start();
     for (double const loss : {0.01, 0.7, 0.0}) {

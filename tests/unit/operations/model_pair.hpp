@@ -60,8 +60,7 @@ public:
                 [] { return std::vector<FailoverRecord>(); },
                 boot,
                 boot,
-                both_on(),
-                true};
+                both_on()};
     }
 
     // Returns the refusal, if there is one.

@@ -147,7 +147,6 @@ REASON(fence_device_responds, "device", "fence device {device} responds again",
 REASON(fence_power_on_requested, "user node", "{user} requested that {node} be powered on",
        "An operator ran 'clusterctl fence on'. A separate event reports the result for each fence device of that node.",
        "No action is needed.")
-// clusterctl 0.1.0 recognizes the next two messages by the words " switch" and " its node on".
 REASON(fence_powered_on, "device", "fence device {device} has switched its node on",
        "An operator ran 'clusterctl fence on', and the fence device has powered on the node.",
        "Wait for the node to boot, then check with 'clusterctl status' that the node has joined.")
@@ -173,8 +172,7 @@ REASON(unfencing_would_lock_out_peer, "cause",
        "clusterd, upgrade that node",
        "Unfencing can reserve a disk so that only nodes registered with the disk can write. The other node is using shared "
        "storage and may not be registered yet. The other node could therefore lose access to the storage.",
-       "Move all groups with disks or filesystems to one node. If the other node runs an older version of clusterd, upgrade that "
-       "node.")
+       "Move all groups with disks or filesystems to one node.")
 REASON(unfencing_recovered, "", "this node has access to the storage again",
        "An earlier attempt to give this node access to the shared storage (unfencing) had failed. A new attempt has succeeded.",
        "If a resource could not start while the node had no access, run 'clusterctl reset GROUP'.")

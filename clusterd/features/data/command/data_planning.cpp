@@ -48,8 +48,7 @@ void DataPlanning::choose_storage() {
         std::int64_t const bytes =
             requested_.size.empty() ? volume_size_for(size_.bytes, size_.entries) : *parse_size(requested_.size);
         require_volume_place(pair_, requested_.place, bytes, active_.spec, {path_});
-        VolumeSize const chosen =
-            requested_.size.empty() ? default_volume_size(pair_, requested_.place, bytes) : VolumeSize{bytes};
+        VolumeSize const chosen = requested_.size.empty() ? default_volume_size(pair_, requested_.place, bytes) : VolumeSize{bytes};
         ceiling_ = chosen.ceiling;
         volume_ = plan_volume(pair_, {running_.name, chosen.bytes, size_.entries, requested_.place, ceiling_ != 0});
         storage_ = volume_->filesystem;

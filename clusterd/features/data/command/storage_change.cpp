@@ -52,9 +52,6 @@ private:
             throw data_refusal(
                 fmt::format("{0} is not online, so its newest data may not be on {1}. First run 'clusterctl online {0}'", data.name,
                             owner().name));
-        for (auto const& node : pair_.nodes)
-            if (!surveyed(*node, procedures::LookAtData{{data_path_of(data), data_home_of(data)}}).details)
-                throw data_refusal(fmt::format("the clusterd of {} cannot change the storage. Upgrade it first", node->name));
         procedures::DataSize const size = surveyed(owner(), procedures::MeasureData{data_path_of(data)});
         size_.entries += size.entries - (copied_.empty() ? 0 : 1);
         size_.bytes += size.bytes;

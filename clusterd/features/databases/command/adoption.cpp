@@ -76,7 +76,7 @@ public:
         std::array const nodes{pair_.nodes[0]->name, pair_.nodes[1]->name};
         if (!manages_packaged_servers(pair_, nodes[0])) return std::nullopt;
         if (!manages_packaged_servers(pair_, nodes[1])) {
-            pair_.dialog.say(nodes[1] + " is down or has an older clusterd, so no running server can be adopted.", "Note: ");
+            pair_.dialog.say(nodes[1] + " is down, so no running server can be adopted.", "Note: ");
             return std::nullopt;
         }
         AdoptionOptions const& desired = order_.desired;

@@ -86,10 +86,9 @@ PlannedHandBack plan_database_hand_back(DaemonPair const& pair, CheckedFile cons
     auto const release = release_of(packaged_server_of(pair, primary, resource), resource, before.spec, primary);
     std::string const& unit = release.server.unit;
     if (!manages_packaged_servers(pair, replica))
-        throw Stop{exit_refused,
-                   fmt::format("refused: {0} is down or has an older clusterd, so {1} cannot be disabled there, and could "
-                               "later serve old data. Start, upgrade or replace {0} first",
-                               replica, unit)};
+        throw Stop{exit_refused, fmt::format("refused: {0} is down, so {1} cannot be disabled there, and could "
+                                             "later serve old data. Start, upgrade or replace {0} first",
+                                             replica, unit)};
     bool const was_serving = status.replicated.at(resource.name).copies[at(node)].state.role == CopyRole::primary;
     procedures::DatabaseHandBack const plan{name, primary, replica, resource.name, release, was_serving, pair.options.timeout};
     std::set<std::string> const removed = compare(before.spec, after.spec).dropped;

@@ -136,7 +136,7 @@ private:
     DutyContext const context_;
     DutyPost& post_;
     std::set<std::string> held_;
-    std::set<std::string> elsewhere_;          // The groups whose units say so in their status.
+    std::set<std::string> elsewhere_;  // The groups whose units say so in their status.
     std::unique_ptr<IoThread> thread_;
 };
 

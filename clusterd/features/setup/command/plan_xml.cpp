@@ -142,8 +142,8 @@ std::string with_witness_of(Plan const& plan, std::string xml) {
 
 std::string configuration_of(Plan const& plan) {
     return "<!-- Written by 'clusterctl setup'. To change the running cluster, use 'clusterctl edit'. -->\n<cluster" +
-           xml_attribute("name", plan.cluster) + " version=\"1\">\n" + nodes_xml(plan) + "\n" + quorum_xml(plan) + "\n" + timing_xml(plan.timing) + "\n" + network_xml(plan) + "\n" +
-           group_xml(plan) + "</cluster>\n";
+           xml_attribute("name", plan.cluster) + " version=\"1\">\n" + nodes_xml(plan) + "\n" + quorum_xml(plan) + "\n" +
+           timing_xml(plan.timing) + "\n" + network_xml(plan) + "\n" + group_xml(plan) + "</cluster>\n";
 }
 
 }  // namespace clusterd::tool::setup

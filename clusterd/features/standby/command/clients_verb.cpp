@@ -28,7 +28,7 @@ clients::Summary ask_both_about_clients(Options const& options, std::string cons
         both->ports.insert(both->ports.end(), theirs->ports.begin(), theirs->ports.end());
         both->accepted.insert(both->accepted.end(), theirs->accepted.begin(), theirs->accepted.end());
     } else {
-        fmt::print(stderr, "clusterctl: warning: {} is not connected or runs an older clusterd, so it is left out\n", peer);
+        fmt::print(stderr, "clusterctl: warning: {} is not connected, so it is left out\n", peer);
     }
     return std::move(*both);
 }

@@ -83,9 +83,7 @@ public:
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
         if (request.verb == "now") {
-            if (!post_.has_peer())
-                return reply(
-                    Error{"the other node is not connected, or has an older version of clusterd. See 'clusterctl status'"});
+            if (!post_.has_peer()) return reply(Error{"the other node is not connected. See 'clusterctl status'"});
             surveying_.run_now([this, reply] { own_ ? survey_peer(reply) : reply(survey_outcome()); });
         } else if (request.verb == "survey") {
             surveying_.run_now([this, reply] {

@@ -124,8 +124,7 @@ private:
         if (command.verb != Verb::move) forget_what_is_down(checked.arrival, status);
         for (FailoverRecord const& move : view.failovers()) checked.earlier_moves.insert(move.id);
         checked.given = given;
-        if (auto const owner = find_node(view.spec, view.owner_of(command.target));
-            owner && command.verb == Verb::move) {
+        if (auto const owner = find_node(view.spec, view.owner_of(command.target)); owner && command.verb == Verb::move) {
             checked.answers = std::make_shared<AnswerWait>(context_.loop, post_);
             checked.answers->learn_pages(*owner, command.target);
         }

@@ -70,7 +70,7 @@ public:
     }
 
     void peer_connected() override {
-        peer_has_sent_ = peer_migrates_ = false;
+        peer_has_sent_ = false;
         post_.tell_peer(greeting_json(each_json()));
     }
 
@@ -78,7 +78,6 @@ public:
         auto received = read_operations(payload);
         if (!received) return;
         peer_has_sent_ = true;
-        peer_migrates_ = peer_migrates_ || is_greeting(payload);
         for (Operation& theirs : *received)
             if (OperationEntry const* const ours = find(theirs.id); ours == nullptr || supersedes(theirs, ours->record))
                 keep(std::move(theirs), false);
@@ -141,8 +140,7 @@ private:
                 [this] { return context_.recorder.history().failovers(); },
                 boot_,
                 fmt::format("{}/{}", boot_, getppid()),
-                is_synced(),
-                peer_migrates_};
+                is_synced()};
     }
 
     OperationEntry* find(std::string const& id) {
@@ -341,7 +339,7 @@ private:
     OperationFile file_;
     EvidenceChecks checks_{context_, post_};
     std::list<OperationEntry> entries_;  // The oldest is first.
-    bool peer_has_sent_ = false, peer_migrates_ = false;
+    bool peer_has_sent_ = false;
     Loop::HandlePtr timer_;
 };
 

@@ -217,10 +217,11 @@ void plan_migrations(Operation& update, View const& view) {
         std::string const& owner = node.name;
         std::string const& standby = view.other_than(owner);
         std::string const names = listed(applications);
-        if (!update.order.command.empty() || !view.peer_migrates) {
+        if (!update.order.command.empty()) {
             update.notes.push_back(fmt::format(
-                "The data of {} is not migrated, because {}. Upgrade its own packages on {} instead.", names,
-                view.peer_migrates ? "--command runs on a node without groups" : "a node has an older clusterd", owner));
+                "The data of {} is not migrated, because --command runs on a node without groups. Upgrade its own packages on {} "
+                "instead.",
+                names, owner));
             continue;
         }
         update.steps.insert(

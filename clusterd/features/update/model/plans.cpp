@@ -43,7 +43,7 @@ std::string update_obstacle(View const& view, std::string const& first) {
     for (std::string const& obstacle : {sparing_obstacle(view, first), copies_obstacle(view)})
         if (!obstacle.empty()) return obstacle;
     if (view.node(first).paused) return first + " is paused";
-    if (!view.synced) return view.peer().name + " runs an older clusterd. Install this version there first";
+    if (!view.synced) return view.peer().name + " has not reported its operations yet. Try again in a moment";
     return {};
 }
 
@@ -87,7 +87,7 @@ Result<Operation> plan_rolling_restart(Order const& order, View const& view, Fou
     GroupStatus const& group = *view.group(found.group->name);
     std::string const owner = view.owner_of(group.name), standby = view.other_than(owner);
     std::string obstacle = pair_obstacle(view);
-    if (obstacle.empty() && !view.synced) obstacle = "a node runs an older clusterd";
+    if (obstacle.empty() && !view.synced) obstacle = view.peer().name + " has not reported its operations yet";
     if (obstacle.empty() && group.state != GroupState::online) obstacle = "group " + group.name + " is not online";
     if (group.maintenance_until != 0) obstacle = "group " + group.name + " is in maintenance";
     if (view.node(standby).paused) obstacle = standby + " is paused";

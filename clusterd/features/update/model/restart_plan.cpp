@@ -5,20 +5,10 @@
 namespace clusterd::ops {
 namespace {
 
-// The status of 0.1.0 does not list the operators' orders. But a resource that is offline although nothing keeps it from starting
-// must have been taken offline, and its dependents with it.
 std::set<std::string> taken_offline(GroupSpec const& group, GroupStatus const& status) {
-    std::set<std::string> online, idle, held;
-    for (ResourceStatus const& resource : status.resources) {
-        ResourceReport const& report = resource.report;
+    std::set<std::string> held;
+    for (ResourceStatus const& resource : status.resources)
         if (resource.held_offline) held.insert(resource.name);
-        if (report.state == ResourceState::online) online.insert(resource.name);
-        if (report.state == ResourceState::offline && !report.blocked && report.retry_wall_ms == 0) idle.insert(resource.name);
-    }
-    for (ResourceSpec const& resource : group.resources) {
-        bool const could_start = fulfilled(resource.depends, [&](std::string const& name) { return online.contains(name); });
-        if (could_start && idle.contains(resource.name)) held.insert(resource.name);
-    }
     return with_dependents(group, std::move(held));
 }
 

@@ -21,7 +21,6 @@ struct View {
     std::string boot = {};  // It changes when this machine boots.
     std::string run = {};   // It also changes when clusterd is restarted, but not when it is reloaded.
     bool synced = false;    // The peer is connected, and has sent its records.
-    bool peer_migrates = false;
 
     NodeStatus const& self() const { return status.nodes[at(status.self)]; }
     NodeStatus const& peer() const { return status.nodes[at(other(status.self))]; }

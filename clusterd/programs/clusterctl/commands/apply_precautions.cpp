@@ -97,13 +97,10 @@ std::set<std::string> addresses_of_the_pair(Preflight const& preflight, Spec con
 
 void add_address_conflicts(Preflight& preflight, Spec const& active) {
     std::set<std::string> const own = addresses_of_the_pair(preflight, active);
-    // A node of version 0.3.0 does not say whether it is the holder, so the conflict is then only a warning.
-    bool const certain =
-        std::ranges::all_of(preflight.nodes, [](auto const& node) { return node.address_holders || !node.error.empty(); });
     for (PreflightOfNode& node : preflight.nodes)
         for (AddressHolder const& holder : node.address_holders.value_or(std::vector<AddressHolder>{})) {
             if (own.contains(holder.address)) continue;
-            node.problems.push_back({.cause = certain ? Cause::address_conflict : Cause::other,
+            node.problems.push_back({.cause = Cause::address_conflict,
                                      .message = fmt::format("the host with MAC address {} already uses {} on {}", holder.mac,
                                                             holder.address, holder.interface),
                                      .next = "choose a free address, or remove this one from that host",

@@ -28,7 +28,8 @@ void examine_config_text(std::string const& path, std::string const& bytes, Conf
     ParseResult const parsed = parse_config(text, path);
     file.hashes = {hash_config(bytes), hash_config(text)};
     for (bool const has_marker : {false, true})
-        if (parsed.spec) file.hashes.push_back(hash_config(stored_text(parsed.rewritten.empty() ? text : parsed.rewritten, has_marker)));
+        if (parsed.spec)
+            file.hashes.push_back(hash_config(stored_text(parsed.rewritten.empty() ? text : parsed.rewritten, has_marker)));
     for (auto const& problem : parsed.problems) {
         if (problem.warning) file.advice.push_back(format(problem, path));
         if (problem.warning || !file.error.empty()) continue;

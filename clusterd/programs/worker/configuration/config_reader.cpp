@@ -44,8 +44,8 @@ Result<ConfigPtr> ConfigReader::read(std::string const& xml, std::string const& 
     return config;
 }
 
-void ConfigReader::read_in_background(std::string xml, std::string file_name, Standing standing,
-                                      std::optional<bool> marker, Completion done) {
+void ConfigReader::read_in_background(std::string xml, std::string file_name, Standing standing, std::optional<bool> marker,
+                                      Completion done) {
     if (!thread_) thread_ = std::make_unique<IoThread>("read", loop_);
     thread_->run([this, back = thread_->back(), xml = std::move(xml), file_name = std::move(file_name), standing, marker,
                   done = std::move(done)]() mutable {

@@ -120,8 +120,7 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
         };
         for (ResourceSpec const& resource : group->resources) {
             // A package's script would start an enabled unit, perhaps without its data.
-            if (obeys_unit(resource) && std::ranges::any_of(with_dependencies(*group, resource.name), is_offline))
-                continue;
+            if (obeys_unit(resource) && std::ranges::any_of(with_dependencies(*group, resource.name), is_offline)) continue;
             if (has_unit_condition(resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
         }
     }

@@ -259,7 +259,7 @@ private:
         if (next == groups_.end() || next->second.request == TrialRequest::none) {
             if (!waiting_.empty()) reply_to_all(trial_report_json({report().groups}));
         } else if (!post_.has_peer()) {
-            reply_to_all(Error{"the other node is not connected, or runs an older version"});
+            reply_to_all(Error{"the other node is not connected"});
         }
         if (next != groups_.end() && start_for(next->second) != forever && post_.has_peer())
             trying_.run_within(std::max(start_for(next->second), now()) - now());
