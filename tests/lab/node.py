@@ -2,6 +2,8 @@
 import contextlib
 import json
 import os
+import pathlib
+import re
 import shlex
 import shutil
 import signal
@@ -359,9 +361,22 @@ class Node:
     def runs_service(self):
         return bool(self.processes("nginx"))
 
-    def runs_nothing(self):
+    def runs_nothing(self, processes=None):
         """No address and no process of any group. A fence agent belongs to no group, and may run at any time."""
-        return set(map(config.resource_of, self.processes())) <= {None, "power"} and not self.addresses() & {config.ADDRESS, config.ADDRESS6, config.MAIL_ADDRESS}
+        return set(map(config.resource_of, self.processes() if processes is None else processes)) <= {None, "power"} and not self.addresses() & {config.ADDRESS, config.ADDRESS6, config.MAIL_ADDRESS}
+
+    def unfrozen(self, *names):
+        """The processes that are not in a frozen cgroup of a resource."""
+        frozen = set()
+        for _, path in self.resource_cgroups():
+            with contextlib.suppress(OSError):  # The guard may be removing it.
+                if "frozen 1" in pathlib.Path(path, "cgroup.events").read_text():
+                    frozen |= set(map(int, pathlib.Path(path, "cgroup.procs").read_text().split()))
+        return [each for each in self.processes(*names) if each.pid not in frozen]
+
+    def serves_nothing(self):
+        """As runs_nothing(), for a node without quorum, which keeps its frozen processes."""
+        return self.runs_nothing(self.unfrozen())
 
     def pid_namespace(self):
         return namespace(self.init[0], "pid")
@@ -374,8 +389,9 @@ class Node:
         return sorted(found)
 
     def mounts(self):
+        """A seal does not count. It is a mount of a process's directory in /proc."""
         with open(f"/proc/{self.init[0]}/mountinfo") as file:
-            return sorted(line.split()[4] for line in file)
+            return sorted(line.split()[4] for line in file if not re.match(r"(\S+ ){3}/\d+(//deleted)? .* - proc ", line))
 
     def process_listing(self):
         return [str(each) for each in self.processes()]

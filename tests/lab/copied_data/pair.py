@@ -12,7 +12,7 @@ from copied_data import TESTS
 from planned_moves import move_when_possible
 from replication.adapter import DATA, timing_element
 from replication.data_disk import DataDisk
-from replication.pair import Violation, status_of
+from replication.pair import Violation, status_of, is_outvoted
 from stores.checker import Checker
 from stores.model import STORES
 from tools import LabError, wait_for
@@ -148,10 +148,10 @@ class StoresPair:
         self.wait(f"a write on {node.name}", lambda: self.checker.writing_host(since) == node.name)
 
     def refuses(self, node):
-        """Whether the node leads alone, and does not run the group because its copy is outdated."""
+        """Whether the node is without its peer, and does not run the group because its copy is outdated."""
         status = status_of(node)
-        return (status["leader"] == node.name and node.name in self.marks(node).values()
-                and any(each["state"] == "down" for each in status["nodes"]))
+        return is_outvoted(status) or (status["leader"] == node.name and node.name in self.marks(node).values()
+                                       and any(each["state"] == "down" for each in status["nodes"]))
 
     @staticmethod
     def _require_ready_standby(status):

@@ -41,6 +41,11 @@ def status_of(node):
         raise LabError(f"{node.name} has no status: {error}") from error
 
 
+def is_outvoted(status):
+    """Whether the node's data is outdated, and its absent peer has taken the only vote for that reason."""
+    return any(each["code"] == "vote-returned" and "outdated" in each["message"] for each in status["diagnosis"]["findings"])
+
+
 class Pair:
     """Use it as `with Pair(run, adapter) as pair:` in a scenario with `daemons=False`. The end of the block runs check()."""
 
@@ -204,6 +209,9 @@ class Pair:
 
     def refuses(self, nodes, seen=None):
         """Whether the given nodes, which are all that run, refuse to promote. An unjustified refusal is a Violation."""
+        if len(nodes) == 1 and is_outvoted(self.status(nodes[0])):
+            self.counts["refusals"] += 1
+            return True
         seen = seen or self.replication(nodes[0])
         copies = [each for each in seen["copies"] if self.lab[each["node"]] in nodes]
         stuck = all(not each["current"] and each["role"] in ("replica", "stopped") for each in copies)

@@ -16,7 +16,7 @@ def add_and_remove(run):
     original, server = active(), run.alpha.the("nginx").pid
 
     preview = json.loads(run.beta.ctl("--json", "add", "service", "postfix", "--dry-run", check=True).stdout)
-    added = '<service name="postfix" unit="postfix.service" fault-follows="restart" trial="yes" depends="web-ip"/>'
+    added = '<service name="postfix" unit="postfix.service" trial="yes" depends="web-ip"/>'
     run.expect(added in preview["xml"], f"the preview is {preview}")
     stale = run.alpha.ctl("add", "address", config.MAIL_ADDRESS, "--revision", "99")
     run.expect(stale.returncode == 5, f"with a wrong revision: {stale.stderr}")

@@ -209,8 +209,8 @@ def disk_of_another_cluster(run):
         # Without it and the link nobody may run anything; and even then nobody writes to it.
         run.lab.cut()
         probe.wait_silent()
-        wait_for("alpha to run nothing", run.alpha.runs_nothing, limit=10)
-        probe.hold(2, lambda: run.alpha.runs_nothing() and run.beta.runs_nothing())
+        wait_for("alpha to run nothing", run.alpha.serves_nothing, limit=10)
+        probe.hold(2, lambda: run.alpha.serves_nothing() and run.beta.serves_nothing())
         with open(image, "rb") as file:
             run.expect(file.read() == theirs, "something was written to another cluster's disk")
         with open(image + ".right", "rb") as right, open(image, "r+b") as file:

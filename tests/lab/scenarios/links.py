@@ -136,8 +136,8 @@ def link_and_disk_cut(run):
         when = run.lab.cut()
         probe.wait_silent()
         wait_for("neither node to have a permit", lambda: "none" == run.permit(run.alpha) == run.permit(run.beta))
-        wait_for("alpha to run nothing", run.alpha.runs_nothing, limit=10)
-        probe.hold(3 * PERMIT_MS / 1000, lambda: run.alpha.runs_nothing() and run.beta.runs_nothing())
+        wait_for("alpha to run nothing", run.alpha.serves_nothing, limit=10)
+        probe.hold(3 * PERMIT_MS / 1000, lambda: run.alpha.serves_nothing() and run.beta.serves_nothing())
         run.judge(probe, only_by="alpha", served=False)
         run.silent_from(probe, run.alpha, when)
     with run.client.probe() as probe:
@@ -166,7 +166,7 @@ def link_cut_and_disk_gone_for_the_active(run):
         run.lab.disk("alpha", "eio")
         when = run.lab.cut()
         probe.wait_served(by="beta", since=when)
-        wait_for("alpha to run nothing", run.alpha.runs_nothing, limit=10)
+        wait_for("alpha to run nothing", run.alpha.serves_nothing, limit=10)
         run.lab.heal()
         run.settled("beta")
         run.judge(probe, blackout_below=3 * PERMIT_MS)
@@ -195,7 +195,7 @@ def both_arbitrate_at_once(run):
         lost = run.beta if won is run.alpha else run.alpha
         wait_for(f"{won.name} to have both groups", lambda: online_on(run, "web", won) and online_on(run, "mail", won), limit=20)
         run.notes["won"] = won.name
-        run.expect(lost.runs_nothing(), f"{lost.name} lost, and still runs something")
+        run.expect(lost.serves_nothing(), f"{lost.name} lost, and still runs something")
         run.lab.heal()
         run.settled(won.name)
         run.judge(web, blackout_below=3 * PERMIT_MS)

@@ -334,14 +334,16 @@ def follows_daemon(run, ready):
     run.settled("beta")
     worker = run.beta.the("clusterd-worker").pid
     signal_process(worker, signal.SIGSTOP)
-    wait_for("the guard to kill the daemon when the permit expires", lambda: not run.beta.runs_service())
+    wait_for("the guard to freeze the daemon when the permit expires", lambda: not run.beta.unfrozen("nginx"))
+    wait_for("the takeover", run.alpha.runs_service)
     run.beta.thaw()
+    wait_for("the frozen daemon to be killed", lambda: not run.beta.runs_service())
 
 
 @scenario(fresh=True)
 def daemon_is_followed(run):
     """nginx goes into the background. It stays online, also under a new agent host. The death of its master is a failure, a move
-    stops it with its stop signal, and the guard kills it when the permit expires."""
+    stops it with its stop signal, and the guard freezes it when the permit expires."""
     follows_daemon(run, "started")
 
 

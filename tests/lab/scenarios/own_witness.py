@@ -28,7 +28,7 @@ def own_witness_cuts_and_restart(run):
     with run.watching() as probe:
         before = witness.show(run.alpha)["slots"][0]
         witness.most_important().kill()
-        wait_for("both nodes to run nothing", lambda: run.alpha.runs_nothing() and run.beta.runs_nothing())
+        wait_for("both nodes to run nothing", lambda: run.alpha.serves_nothing() and run.beta.serves_nothing())
         expect_no_quorum_disk(run, run.alpha)
         when = boot_ms()
         witness.repair()

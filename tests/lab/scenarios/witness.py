@@ -80,7 +80,7 @@ def witness_hangs(run):
         run.lab.witness.hang()
         probe.wait_silent()
         wait_for("alpha to have no permit", lambda: run.permit(run.alpha) == "none")
-        wait_for("alpha to run nothing", run.alpha.runs_nothing)
+        wait_for("alpha to run nothing", run.alpha.serves_nothing)
         run.lab.witness.hang(False)
         probe.wait_served()
         run.lab.heal()

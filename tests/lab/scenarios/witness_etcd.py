@@ -48,7 +48,7 @@ def etcd_loses_leader_and_majority(run):
         second = etcd.most_important()
         follower = next(server for server in etcd.servers if server not in (first, second))
         follower.kill()
-        wait_for("beta to stop", lambda: run.permit(run.beta) == "none" and run.beta.runs_nothing())
+        wait_for("beta to stop", lambda: run.permit(run.beta) == "none" and run.beta.serves_nothing())
         wait_for("the advice in status", lambda: "majority of etcd's members" in " ".join(run.beta.ctl("status").stdout.split()))
         when = boot_ms()
         first.repair()  # The former leader returns with the requests that it received while it hung.
