@@ -36,9 +36,11 @@ ResourceNameSet with_all_above(GroupSpec const& group, ResourceNameSet names) {
 ResourceNameSet with_all_below(GroupSpec const& group, ResourceNameSet names) {
     for (std::size_t before = 0; before != names.size();) {
         before = names.size();
-        for (auto each = group.resources.rbegin(); each != group.resources.rend(); ++each)
-            if (names.contains(each->name))
-                for (std::string const& name : names_in(each->depends)) names.insert(name);
+        for (auto each = group.resources.rbegin(); each != group.resources.rend(); ++each) {
+            if (!names.contains(each->name)) continue;
+            for (std::string const& name : names_in(each->depends)) names.insert(name);
+            if (is_data(*each)) names.insert(Attributes(each->attributes).text("storage"));  // That dependency is added later.
+        }
     }
     return names;
 }

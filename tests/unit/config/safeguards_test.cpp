@@ -102,6 +102,12 @@ TEST(Safeguards, OnlyAnApplicationsOwnOutermostMountPointIsSealed) {
     EXPECT_FALSE(parse_config(pair_with(filesystem_at("homes", "/home", R"(seal="yes")")), "f").spec);
 }
 
+TEST(Safeguards, TheOrderOfFilesystemsNeverRefusesAWrittenOrder) {
+    Parsed const parsed(filesystem_at("inner", "/srv/a/b") + R"(<data name="d" path="/var/lib/x" storage="inner"/>)" +
+                        filesystem_at("outer", "/srv/a", R"(depends="d")"));
+    EXPECT_TRUE(parsed["inner"].depends.children.empty());
+}
+
 TEST(Safeguards, ALineBreakSeparatesTheSettingsOfAShare) {
     std::string const share = filesystem_at("fs", "/srv/x") +
                               R"(<file-share name="share" protocol="smb" path="/srv/x" depends="fs" options="create mask = 0660
