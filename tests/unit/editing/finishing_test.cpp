@@ -30,7 +30,7 @@ Edit edit_adding(Kind kind, std::string const& subject, std::string const& group
     addition.subject = subject;
     addition.group = group;
     addition.attributes = attributes;
-    return with_addition(web_pair, parse_config(web_pair, "").spec.value(), addition).value();
+    return *with_addition(web_pair, parse_config(web_pair, "").spec.value(), addition);
 }
 
 Duration finishing_time_in(Edit const& edit) {
@@ -46,7 +46,7 @@ TEST(FinishingEdits, AResourceThatRunsOnOneNodeEndsTheFinishing) {
 }
 
 TEST(FinishingEdits, DataEndsTheFinishing) {
-    Edit const edit = with_data(web_pair, "web", {{"name", "pages"}, {"path", "/srv/pages"}, {"storage", "copy"}}).value();
+    Edit const edit = *with_data(web_pair, "web", {{"name", "pages"}, {"path", "/srv/pages"}, {"storage", "copy"}});
     EXPECT_EQ(finishing_time_in(edit), Duration{0});
     EXPECT_THAT(edit.xml, Not(HasSubstr("warm")));
 }
