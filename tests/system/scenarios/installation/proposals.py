@@ -11,7 +11,7 @@ from harness.votes import QUORUM
 from scenarios.protect.commands import QUESTION, has
 
 SETUP = ("setup", "--peer", ADDRESSES["beta"], "--address", SERVICE, "--quorum-disk", QUORUM, "--timing", TIMING, "--no-test")
-SHOP = "[Service]\nStateDirectory=shop\nExecStart=/bin/sleep infinity\n"
+SHOP = "[Service]\nType=exec\nStateDirectory=shop\nExecStart=/bin/sleep infinity\n"
 MODES = ("--yes", "--dry-run")
 
 
