@@ -31,7 +31,7 @@ TEST(Hindered, WhoCanStoreNothingDoesNotKeepTheOtherOneFromGoingOn) {
         p.c.conditions.store[at(n)].failing = true;
         p.c.power_cut(other(n));
         p.run(5 * s);
-        EXPECT_TRUE(p.nothing_on(n));
+        EXPECT_TRUE(p.all_off_or_frozen(n));
         p.c.power_on(other(n));
         p.run(10 * s);
         EXPECT_EQ(p.c.machine(other(n)).resume.role, Role::alone);

@@ -376,7 +376,7 @@ TEST(NodePolicy, BothLeaveAtTheSameTime) {
 // ---- the permit's end ------------------------------------------------------------------------------------------------------------------------------
 
 TEST(NodePolicy, AfterAnEmergencyStopEverythingComesBackAndNothingIsCounted) {
-    Pair p;
+    Pair p(without_freezing(*config()));
     for (auto n : {a, b}) p.c.cut(n, true), p.c.disk_fails(n, true);
     p.run(5 * s);
     EXPECT_TRUE(p.nothing_on(a) && p.nothing_on(b));

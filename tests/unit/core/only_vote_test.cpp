@@ -50,7 +50,7 @@ TEST(OnlyVote, WithoutAQuorumDiskTheOtherNodeGoesOn) {
         for (auto n : {a, b}) EXPECT_THAT(p.votes(n), testing::ElementsAre(testing::Ne(0u), testing::Ne(0u), 0u));
         p.c.power_cut(leaver);
         p.run(10 * s);
-        EXPECT_TRUE(p.nothing_on(stays)) << "one vote of two";
+        EXPECT_TRUE(p.all_off_or_frozen(stays)) << "one vote of two";
     }
 }
 

@@ -2,7 +2,7 @@
 // alpha. For tests of what an operator sees.
 #pragma once
 
-#include "tests/sim/scenario.hpp"
+#include "tests/sim/ride_through.hpp"
 
 #include <algorithm>
 
@@ -40,6 +40,9 @@ struct Pair {
     bool nothing_on(NodeIndex n) {
         auto const& r = c.machine(n).running;
         return std::all_of(r.begin(), r.end(), [](auto const& e) { return e.second.truth == Truth::off; });
+    }
+    bool all_off_or_frozen(NodeIndex n) {
+        return std::ranges::all_of(c.machine(n).running, [](auto const& e) { return e.second.truth == Truth::off || e.second.frozen; });
     }
     GroupDecision const& web(NodeIndex seen_by = a) { return c.machine(seen_by).node->decision()->groups.at("web"); }
     std::vector<ResourceStatus> web_resources(NodeIndex seen_by) { return c.machine(seen_by).node->status({c.clock(seen_by), 0, 0}).groups[0].resources; }

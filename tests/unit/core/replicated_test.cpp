@@ -36,6 +36,8 @@ TEST(Replicated, AnOutdatedReplicaWaitsForTheOperatorAndTheNewerCopyIsKept) {
     pair.lose_both_with_beta_outdated();
     pair.cluster.power_on(beta);
     EXPECT_FALSE(pair.becomes_primary(beta));
+    pair.cluster.force(beta);  // Alpha had the only vote.
+    EXPECT_FALSE(pair.becomes_primary(beta));
     pair.service.accept_loss();
     EXPECT_EQ(pair.order(beta, Verb::accept_loss, "store", "beta"), Outcome::done);
     EXPECT_TRUE(pair.becomes_primary(beta));
@@ -170,7 +172,7 @@ TEST(Replicated, AServerThatNeverFinishesStartingFailsOver) {
     SyncedPair pair;
     pair.service.behaviour.start = {3600 * second, 3600 * second};
     pair.service.crash_server(alpha, false);
-    EXPECT_FALSE(pair.becomes_primary(beta, 170 * second));
+    EXPECT_FALSE(pair.becomes_primary(beta, 55 * second));
     EXPECT_TRUE(pair.becomes_primary(beta));
 }
 

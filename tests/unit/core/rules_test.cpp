@@ -51,7 +51,7 @@ TEST(Rules, ADiskThatIsNotListedIsNoVote) {
     p.c.disk = other_one;
     p.run(5 * s);
     EXPECT_FALSE(p.c.permitted(a));
-    EXPECT_TRUE(p.nothing_on(a));
+    EXPECT_TRUE(p.all_off_or_frozen(a));
 }
 
 // A pair whose disk failed just when it made its first decision writes to it as soon as it answers: a fresh one would let a node that lost its

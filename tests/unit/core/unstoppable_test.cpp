@@ -103,7 +103,7 @@ TEST(Unstoppable, AMoveOfWhatCantBeStoppedEndsOnTheOtherNode) {
 
 // Until what an emergency stop has killed is gone, the guard starts nothing: a group that were sent home there would be offline, beside a node that could have it.
 TEST(Unstoppable, WhoseEmergencyStopIsntOverIsGivenNothing) {
-    Pair p(config(FailbackSpec::Kind::immediate));
+    Pair p(without_freezing(*config(FailbackSpec::Kind::immediate)));
     p.c.resource_sticks(a, "mail-server", never);
     p.c.cut(a, true);
     p.c.cut(b, true);

@@ -210,6 +210,7 @@ TEST(Backoff, FailoversBeyondTheLimitAreDelayedAndTheAddressStaysUp) {
     auto with = std::make_shared<Config>(*ordinary_config());
     with->spec.groups[0].failover_backoff = true;
     with->spec.groups[0].failover_limit = 2;
+    with->spec.groups[0].resources[2].attributes["fault-follows"] = "move";
     OrdinaryPair p(with);
     for (NodeIndex n : {a, b}) p.c.resource_breaks(n, "web-server");
     p.run(8 * s);
