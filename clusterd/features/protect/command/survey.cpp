@@ -589,7 +589,8 @@ private:
     }
 
     void preview_configuration() {
-        std::string const checked = with_present_ports(site_.active.xml, found_.facts, found_.plan);
+        std::string const& active = site_.active.xml;
+        std::string const checked = with_present_ports(active, found_.facts, found_.plan);
         auto const extended = with_address_and_files(
             without_finishing(remembering_choices(checked, group_, requested_.without), found_.plan), found_.plan, address_);
         auto const whole =
