@@ -62,7 +62,7 @@ void expect_verbs(std::vector<std::string> const& lines, CLI::App const& verb, s
         for (std::string const& each : option->get_lnames()) {
             bool found = has_entry(lines, "", "--" + each);
             for (std::string const& letter : option->get_snames()) found = found || has_entry(lines, "", "-" + letter + ", --" + each);
-            EXPECT_TRUE(found) << "clusterctl(8) lacks --" << each << " of " << name;
+            EXPECT_EQ(found, !option->get_group().empty()) << "clusterctl(8) lacks, or shows the hidden, --" << each << " of " << name;
         }
     }
 }

@@ -9,7 +9,8 @@ namespace {
 using ::testing::ElementsAre;
 
 // db needs ip; app and cron need db. All are online except those in `states`.
-ops::RestartPlan plan_for(std::string const& name, std::map<std::string, ResourceState> const& states = {}) {
+ops::RestartPlan plan_for(std::string const& name, std::map<std::string, ResourceState> const& states = {},
+                          std::string const& held = {}) {
     std::string xml = testing::shop_xml("srv");
     xml.insert(xml.find("</cluster>"),
                "<group name='g'><dummy name='ip'/><dummy name='db' depends='ip'/>"
@@ -19,6 +20,7 @@ ops::RestartPlan plan_for(std::string const& name, std::map<std::string, Resourc
     for (ResourceSpec const& resource : group.resources) {
         status.resources.push_back({resource.name, resource.type, {}});
         status.resources.back().report.state = states.contains(resource.name) ? states.at(resource.name) : ResourceState::online;
+        status.resources.back().held_offline = resource.name == held;
     }
     return ops::plan_restart(group, status, name);
 }
@@ -31,7 +33,7 @@ TEST(RestartPlan, DependentsComeBack) {
 
 TEST(RestartPlan, AResourceThatWasTakenOfflineStaysOffline) {
     for (char const* name : {"db", "g"}) {
-        auto const plan = plan_for(name, {{"cron", ResourceState::offline}});
+        auto const plan = plan_for(name, {{"cron", ResourceState::offline}}, "cron");
         EXPECT_THAT(plan.start, ElementsAre("app"));
         EXPECT_THAT(plan.left_offline, ElementsAre("cron"));
     }

@@ -64,8 +64,8 @@ TEST(OcfProtection, PostgresqlNeedsPromotionOnlyWithReplication) {
 }
 
 TEST(GroupOrder, StorageThatNothingDependsOnIsWarnedAbout) {
-    expect_warning(group(data_filesystem + "<process name='p' command='x'/>"), "nothing depends on fs, so \"p\" may start before");
-    expect_warning(group("<service name='s' unit='a.service'/><mirror name='m' drbd='r0'/>"), "order of resources in a group");
+    expect_no_problem(group(data_filesystem + "<process name='p' command='x'/>"));  // It waits for the filesystem by itself.
+    expect_warning(group("<service name='s' unit='a.service'/><mirror name='m' drbd='r0'/>"), "nothing depends on m, so");
     expect_no_problem(group(data_filesystem + "<process name='p' command='x' depends='fs'/>"));
     expect_no_problem(group(data_filesystem + "<ip-address name='i' address='10.0.0.9/24' interface='eth0'/>"));
     expect_no_problem(

@@ -66,6 +66,7 @@ TEST(Descriptors, TheBuilderCopiesTheTraits) {
             ResourceTraits expected = descriptor_of(resource).traits;
             if (resource.type == "ocf") expected.shares_data = true;  // The example's agent runs a database.
             if (resource.type == "data") expected.copied = true;
+            if (resource.type == "file-share") expected.only_delays_address = true;  // The example is an SMB share.
             EXPECT_EQ(resource.traits, expected) << resource.type;
             EXPECT_EQ(resource.repairable, descriptor_of(resource).repairable) << resource.type;
         }

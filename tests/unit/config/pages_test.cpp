@@ -75,6 +75,7 @@ bool says(std::string const& cell, Attribute const& row) {
 void expect_table(Rows const& rows, std::vector<Attribute> const& attributes, std::string const& where) {
     std::set<std::string> known;
     for (Attribute const& row : attributes) {
+        if (row.description.empty()) continue;
         std::string const name = "`" + std::string(row.name) + "`";
         known.insert(name);
         auto const it = rows.find(name);

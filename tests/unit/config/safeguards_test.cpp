@@ -116,11 +116,12 @@ TEST(Safeguards, ALineBreakSeparatesTheSettingsOfAShare) {
                                  hide dot files = no"/>)";
     EXPECT_EQ(Parsed(share).value("share", "options"), "create mask = 0660; veto files = /a/ /b/; hide dot files = no");
 
-    std::string const refused = pair_with("<file-share name='share' protocol='smb' path='/srv' options='comment = a\npath = /b'/>");
+    std::string const refused =
+        pair_with("<file-share name='share' protocol='smb' path='/srv' options='hide files = a\npath = /b'/>");
     EXPECT_FALSE(parse_config(refused, "f").spec);
     auto const stored = parse_config(refused, "f", Standing::counts).spec;
     ASSERT_TRUE(stored);
-    EXPECT_EQ(find_by_name(*stored, "share").resource->attributes.at("options"), "comment = a path = /b");
+    EXPECT_EQ(find_by_name(*stored, "share").resource->attributes.at("options"), "hide files = a path = /b");
 }
 
 }  // namespace

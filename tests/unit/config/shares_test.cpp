@@ -77,7 +77,7 @@ TEST(Shares, CheckWarnsOfOneThatNothingEnds) {
     std::string const share = "<file-share name='s' protocol='smb' path='/srv/docs' depends='";
     EXPECT_EQ(warned(fs + ip + share + "fs'/>"), "");
     EXPECT_EQ(warned(fs + ip + "<dummy name='d' depends='fs'/>" + share + "d'/>"), "");
-    EXPECT_NE(warned(fs + ip + share + "ip'/>").find("does not depend on a filesystem that contains /srv/docs"), std::string::npos);
+    EXPECT_EQ(warned(fs + ip + share + "ip'/>"), "") << "it waits for the filesystem of its path by itself";
     EXPECT_NE(warned(fs + share + "fs'/>").find("the share's group has no ip-address"), std::string::npos);
     EXPECT_NE(warned(fs + ip + "<file-share name='s' protocol='smb' path='/srv2/docs' depends='fs'/>").find("does not depend on a filesystem"), std::string::npos);
 }

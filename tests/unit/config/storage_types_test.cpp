@@ -33,9 +33,8 @@ TEST(StorageTypes, ThePermitIsNotEnoughForWhatTheGuardCannotStop) {
 
 TEST(StorageTypes, StackedStorageMustBeInOrderAndInOneGroup) {
     expect_error(group(permitted_volumes + mount_of("xfs", "/dev/my-vg/data", "protection='permit'")), "add depends=\"v\"");
-    expect_error(group(mount_of("ext4", "/dev/sdc", "protection='permit'") +
-                       "<filesystem name='b' device='/srv/f/www' mount='/var/www' type='bind'/>"),
-                 "add depends=\"f\"");
+    expect_no_problem(group(mount_of("ext4", "/dev/sdc", "protection='permit'") +
+                            "<filesystem name='b' device='/srv/f/www' mount='/var/www' type='bind'/>"));  // It follows by itself.
     std::string const other = "<lvm name='w' volume-group='my-vg' logical-volume='b' protection='permit'/>";
     EXPECT_THAT(told(checked(cluster("<group name='g'>" + permitted_volumes + "</group><group name='h'>" + other + "</group>"))),
                 testing::HasSubstr("put both resources in the same group"));

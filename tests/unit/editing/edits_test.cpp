@@ -50,15 +50,15 @@ std::string removed(std::string const& xml, std::string const& name, Dependents 
 TEST(Add, AServiceJoinsTheOnlyGroupAndNothingElseChanges) {
     EXPECT_EQ(added(cluster(web_group()), {.subject = "nginx"}),
               cluster(web_group("    <service name=\"nginx\" unit=\"nginx.service\" stop-signal=\"TERM\" "
-                                "fault-follows=\"restart\" depends=\"web-ip data\"/>\n")));
+                                "depends=\"web-ip data\"/>\n")));
 }
 
 TEST(Add, AServiceWithANewAddressGetsItsOwnGroup) {
     EXPECT_EQ(added(cluster(web_group()), {.subject = "nginx", .address = "10.0.0.101", .health_url = "http://10.0.0.101/?a&b"}),
               cluster(web_group() + R"(  <group name="nginx">
     <ip-address name="nginx-ip" address="10.0.0.101/24"/>
-    <service name="nginx-server" unit="nginx.service" stop-signal="TERM" fault-follows="restart" depends="nginx-ip">
-      <health type="http" url="http://10.0.0.101/?a&amp;b" patience="30s"/>
+    <service name="nginx-server" unit="nginx.service" stop-signal="TERM" depends="nginx-ip">
+      <health type="http" url="http://10.0.0.101/?a&amp;b"/>
     </service>
   </group>
 )"));
@@ -69,9 +69,8 @@ TEST(Add, AProfileSuppliesTheCheckAndTheStopUnlessTheUserDoes) {
     Addition shop{.subject = "shop", .listeners = {{"", 22}, {"", 8080}}};
     shop.profile = *parse_profile(R"(<application units="shop.service"><stop signal="INT" timeout="2min"/>
         <health type="http" url="http://{address}:8080/up" body="ok"/></application>)");
-    EXPECT_THAT(added(xml, shop),
-                HasSubstr(R"(stop-signal="INT" offline-timeout="2min" fault-follows="restart" depends="web-ip data">
-      <health type="http" url="http://10.0.0.100:8080/up" body="ok" every="15s" patience="30s"/>
+    EXPECT_THAT(added(xml, shop), HasSubstr(R"(stop-signal="INT" offline-timeout="2min" depends="web-ip data">
+      <health type="http" url="http://10.0.0.100:8080/up" body="ok" every="15s"/>
     </service>)"));
     shop.address = "fd00::1/64";
     EXPECT_THAT(added(xml, shop), HasSubstr("http://[fd00::1]:8080/up"));
@@ -97,10 +96,8 @@ TEST(Add, AmongSeveralGroupsTheAddressOrTheUserChooses) {
                 HasSubstr("depends=\"web-ip data\"/>\n  </group>\n" + other));
     EXPECT_THAT(added(xml, {.subject = "nginx", .group = "mail", .address = "10.0.0.100"}),
                 HasSubstr("needs web-ip of the group web"));
-    EXPECT_THAT(
-        added(xml, {.subject = "postfix@-", .group = "mail"}),
-        HasSubstr(
-            "<dummy name='d'/>\n    <service name=\"postfix\" unit=\"postfix@-.service\" fault-follows=\"restart\"/>\n  </group>"));
+    EXPECT_THAT(added(xml, {.subject = "postfix@-", .group = "mail"}),
+                HasSubstr("<dummy name='d'/>\n    <service name=\"postfix\" unit=\"postfix@-.service\"/>\n  </group>"));
 }
 
 TEST(Add, AShareKeepsItsDirectorysLettersAndCanBeRemovedAgain) {
@@ -132,7 +129,7 @@ TEST(Add, TheNextServiceBuildsOnAMirror) {
                                                    .drbd = "git"});
     EXPECT_THAT(xml, HasSubstr(R"(name="git-data" mount="/var/git" device="/dev/drbd0" type="ext4" depends="git-disk")"));
     xml = added(xml, {.subject = "gitea", .address = "10.0.0.102"});
-    EXPECT_THAT(xml, HasSubstr(R"(unit="gitea.service" fault-follows="restart" depends="git-data git-ip")"));
+    EXPECT_THAT(xml, HasSubstr(R"(unit="gitea.service" depends="git-data git-ip")"));
     EXPECT_THAT(added(xml, {.subject = "cups", .address = "10.0.0.103"}), HasSubstr(R"(<group name="cups">)"));
 }
 
@@ -195,9 +192,8 @@ TEST(Add, UserTextStaysText) {
 }
 
 TEST(Add, TabsAndWindowsLineEndsAreKept) {
-    EXPECT_THAT(
-        added(cluster("\t<group name='g'>\r\n\t\t<dummy name='d'/>\r\n\t</group>\r\n"), {.subject = "a"}),
-        HasSubstr("<dummy name='d'/>\r\n\t\t<service name=\"a\" unit=\"a.service\" fault-follows=\"restart\"/>\r\n\t</group>\r\n"));
+    EXPECT_THAT(added(cluster("\t<group name='g'>\r\n\t\t<dummy name='d'/>\r\n\t</group>\r\n"), {.subject = "a"}),
+                HasSubstr("<dummy name='d'/>\r\n\t\t<service name=\"a\" unit=\"a.service\"/>\r\n\t</group>\r\n"));
 }
 
 TEST(Remove, UndoesAnAddition) {

@@ -173,8 +173,8 @@ TEST_F(ProtectPlan, OnlyADatabaseThatIsUsedIsAdopted) {
 TEST_F(ProtectPlan, ASecondRunAddsOnlyWhatIsNew) {
     facts.jobs = {{.name = "shop.timer", .files = {"/etc/systemd/system/shop.timer"}}, {.name = "/etc/cron.d/shop"}};
     apply();
-    EXPECT_THAT(xml, HasSubstr(R"(<data name="shop-data-2" path="/var/lib/shop" storage="copy" seal="yes"/>)"));
-    EXPECT_THAT(xml, HasSubstr(R"(<health type="tcp" address="10.0.0.100" port="8080" patience="30s"/>)"));
+    EXPECT_THAT(xml, HasSubstr(R"(<data name="shop-data-2" path="/var/lib/shop" storage="copy"/>)"));
+    EXPECT_THAT(xml, HasSubstr(R"(<health type="tcp" address="10.0.0.100" port="8080"/>)"));
     EXPECT_THAT(xml, HasSubstr(R"(unit="shop.timer" affects-group="no" depends="shop-server")"));
     EXPECT_THAT(xml, HasSubstr(R"(unit="clusterd-cron@shop.service" affects-group="no" depends="shop-ip")"));
     EXPECT_FALSE(plan().changes());

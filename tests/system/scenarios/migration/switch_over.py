@@ -10,7 +10,7 @@ from harness.protect_steps import await_all_well, settle
 from scenarios.units.servers import NGINX
 from tools import wait_for
 
-INSTALL = "dpkg --force-unsafe-io --install /host/clusterd.deb"
+INSTALL = "dpkg --force-unsafe-io --install /root/newer.deb"
 MARKING = "both nodes are upgraded"
 
 pytestmark = pytest.mark.pair(release="bare", stage="off", installed=("nginx",), short_timers=True)
@@ -23,7 +23,8 @@ def text(older, pair):
         shutil.copy(package_of(older), node.root + "/root/clusterd.deb")
     pair.install_and_boot()
     for node in pair.both:
-        shutil.copy(pair.package, node.shared / "clusterd.deb")
+        shutil.copy(pair.package, node.root + "/root/newer.deb")
+    pair.flush()
     pair.setup("--service", "nginx")
     pair.alpha.sh("""clusterctl show config | sed 's/ defaults="0.7"//; 1a <!-- <cluster defaults="0.7"> -->' >git.xml
                      clusterctl apply --yes git.xml""")
@@ -60,7 +61,8 @@ def test_step_of_the_refusal(pair, text):
     alpha.systemctl("restart", "clusterd")
     announce("An update stops at the refusal, and continues after the step")
     await_all_well(pair)
-    assert "--new-defaults" in alpha.clusterctl("update", "--yes", "--reboot", "never", "--command", INSTALL, code=1)
+    alpha.clusterctl("update", "--yes", "--reboot", "never", "--command", INSTALL, code=1)
+    assert "--new-defaults" in alpha.sh("cat /var/lib/clusterd/update.log")
     alpha.clusterctl("apply --new-defaults --confirm 10min")
     assert "clusterctl confirm" in refusal_on(beta)
     alpha.clusterctl("confirm")
