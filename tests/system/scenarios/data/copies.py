@@ -191,7 +191,7 @@ def edit_on_the_standby(broker):
     def is_named():
         return f"{PATH}/rules was written on beta" in broker.pair.alpha.run(["clusterctl", "status"], check=False).stdout
     expect("was written" not in broker.clusterctl("status"), "no note about the cluster's own writes", "a note")
-    broker.apply('seal="yes"', 'seal="no"')
+    broker.apply('<data ', '<data seal="no" ')
     wait_for("the seal to be lifted", lambda: broker.pair.beta.run(["touch", PATH + "/rules"]))
     wait_for("the regular search to find the file", is_named, limit=200, every=2)
     broker.settle("beta")
@@ -200,7 +200,7 @@ def edit_on_the_standby(broker):
     broker.pair.beta.run(["rm", PATH + "/rules"])
     broker.pair.alpha.run(["clusterctl", "check-standby"], check=False, timeout=300)
     wait_for("the note to end", lambda: not is_named(), limit=60, every=1)
-    broker.apply('seal="no"', 'seal="yes"')
+    broker.apply(' seal="no"', '')
 
 
 def package_on_the_standby(broker):

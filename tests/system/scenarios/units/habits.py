@@ -201,7 +201,7 @@ def test_holds_and_faults(pair):
     wait_for("the end of the probation", lambda: not any("probation" in each for each in pair.alpha.group("notes")["resources"]))
     for seconds in range(20, 0, -1):  # After each change of the configuration, the driver probes the unit.
         pair.alpha.sh(f"""systemctl reset-failed notes; systemctl start notes; clusterctl show config |
-            sed -E 's/ hold-warning="[^"]*"//; s/manual-stop="hold"/& hold-warning="{seconds}s"/' | clusterctl apply --yes -
+            sed -E 's/ hold-warning="[^"]*"//; s/unit="notes.service"/& hold-warning="{seconds}s"/' | clusterctl apply --yes -
             sleep 0.0{seconds % 5}; systemctl stop notes""")
         wait_for("the hold", lambda: any("hold" in each for each in pair.alpha.group("notes")["resources"]))
     wait_for("the alert", lambda: findings(pair.alpha, "hold-forgotten"))
