@@ -71,7 +71,7 @@ Result<UniqueFd> open_disk_position(std::string const& device, std::string const
     if (::stat(device.c_str(), &node) != 0 || !is_on_disk(top)) return Error{""};
     UniqueFd const folder(::openat(top.get(), "lost+found", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     bool const has_folder = is_on_disk(folder) && facts.st_uid == 0 && (facts.st_mode & (S_IWGRP | S_IWOTH)) == 0;
-    if (!has_folder && !may_use_top) return Error{"it has no lost+found of root's, which the older defaults need"};
+    if (!has_folder && !may_use_top) return Error{"it has no lost+found of root's"};
     int const parent = has_folder ? folder.get() : top.get();
     char const* const name = has_folder ? "clusterd-position" : ".clusterd-position";
     constexpr int flags = O_NOFOLLOW | O_NONBLOCK | O_DIRECT | O_SYNC | O_CLOEXEC;

@@ -335,6 +335,7 @@ void remove_cgroups_of(char const* resource) {
 void forget_ended(char const* resource) {
     for (Process& process : g.processes) {
         if (!process.pid || process.running || (resource && !(process.resource == resource))) continue;
+        if (!resource && is_frozen(process.resource.s)) continue;  // A daemon that it has left still needs its cgroup.
         // Nothing stays behind of a resource that isn't here; its next start makes the group anew.
         remove_cgroups_of(process.resource.s);
         process = {};
