@@ -57,7 +57,9 @@ def play(lab):
     say(f"Starting clusterd on both nodes; group web: {config.ADDRESS}, nginx, and the directory {demo_uploads.DIRECTORY}")
     for node in (alpha, beta):
         node.start()
-    run.settled("alpha")
+    if run.settled() != "alpha":  # On a busy machine, alpha may have waited for beta's first answer for too long.
+        alpha.ctl("move", "web", "--to", "alpha", check=True)
+        run.settled("alpha")
     uploads = demo_uploads.Uploads(lab)
     with uploads.running():
         uploads.wait_until_copied(alpha)

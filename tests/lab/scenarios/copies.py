@@ -39,8 +39,11 @@ def expect_diagnosis(run, pair, node, code):
 @scenario(daemons=False, fresh=True)
 def operator_accepts_loss_and_discards(run):
     """The replica misses writes, and the primary is lost. Status explains each step until the pair replicates again."""
-    alpha, beta = run.alpha, run.beta
-    with Pair(run, redis_without_automatic_loss()) as pair:
+    alpha, beta, adapter = run.alpha, run.beta, redis_without_automatic_loss()
+    whole = adapter.cluster_xml  # Beta keeps its vote, because it could still take over the second group.
+    idle = '<group name="idle"><dummy name="nothing"/></group>'
+    adapter.cluster_xml = lambda quorum: whole(quorum).replace("</cluster>", idle + "</cluster>")
+    with Pair(run, adapter) as pair:
         pair.begin_on_alpha()
         expect_screen(run, beta, "status", "primary on alpha; replica on beta")
         expect_screen(run, beta, "metrics", 'resource="db",node="alpha",role="primary"} 1')
