@@ -77,7 +77,8 @@ def has_added_marker(node):
 def orders(node):
     """The parts of the decision that stay the same wherever the groups run."""
     now = status(node)
-    return {"revision": now["revision"] - has_added_marker(node), "confirm_until": now["confirm_until"], "old_copies": now.get("old_copies", []),
+    return {"revision": now["revision"] - has_added_marker(node), "confirm_until": now["confirm_until"],
+            "old_copies": now.get("old_copies", []),
             "paused": {each["name"]: each["paused"] for each in now["nodes"]},
             "groups": {group["name"]: {field: group[field] for field in GROUP_ORDERS} for group in now["groups"]},
             "configuration": clusterctl(node, "show", "config")}

@@ -180,7 +180,8 @@ int main(int count, char** words) {
         while ((!failed || o.go_on) && (o.seconds <= 0 || elapsed() < o.seconds)) {
             std::uint64_t const seed = next++;
             if (seed >= o.from + o.seeds) return;
-            Scenario const scenario = draw_scenario(seed, o.minutes, o.draws, o.tiebreak);
+            Scenario scenario = draw_scenario(seed, o.minutes, o.draws, o.tiebreak);
+            if (o.draws == Draws::plain) change_configurations(scenario, without_marker);  // The mutants have recorded such seeds.
             Result const result = run(scenario);
             std::lock_guard const lock(mutex);
             ++done;
