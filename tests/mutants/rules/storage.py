@@ -22,4 +22,4 @@ mutant("damage-moves-unread", "A damaged primary hands over to a replica that ha
 mutant("damage-overwrites-sound-copy", "An outdated copy is rebuilt from a damaged primary.",
        ("replica_steps.cpp", "&& «would_copy_damage(situation)»)", "false"))
 mutant("lagging-replica-ends-recovery", "An asynchronous replica takes over from a primary whose recovery makes progress.",
-       ("promotion.cpp", "(recovers && «peer_may_lag» &&", "false"))
+       ("promotion.cpp", "(recovers && «peer_may_lag») ||", "false"))

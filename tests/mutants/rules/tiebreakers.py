@@ -80,7 +80,7 @@ mutant("takeover-from-a-deaf-peer", "A node takes over from a peer that it hears
        (RULES, "(«deaf != nullptr» && serves(*deaf))", "false"))
 mutant("one-stale-echo-means-deaf", "Both nodes give way at the first heartbeats after a partition.",
        ("deaf_peer.cpp", "return «lasting» ?", "true"))
-mutant("older-deaf-peer-ignored", "A node keeps a group that a deaf peer of version 0.2.0 has taken over.",
+mutant("group-without-a-claim-is-kept", "A node keeps a group without a bit among the claims, which a deaf peer has taken over.",
        (WATCH, ": «runs_too_many»;", "false"))
 mutant("only-disks-are-shared-data", "A group whose OCF agent writes shared data fails over on the gateway vote.",
        ("third_vote.cpp", "«resource.traits.holds_shared_data()»", "resource.traits.uses_block_device()"))

@@ -9,9 +9,7 @@
 namespace clusterd::safeguard_tests {
 namespace {
 
-using testing::Contains;
 using testing::ElementsAre;
-using testing::HasSubstr;
 
 std::string pair_with(std::string const& resources) {
     return R"(<cluster name="c"><node name="a"><link address="10.0.0.1"/></node><node name="b"><link address="10.0.0.2"/></node>

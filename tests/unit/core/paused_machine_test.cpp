@@ -61,7 +61,7 @@ void isolate_alpha(Pair& p, bool is_isolated) {
 }
 
 TEST(PausedMachine, ATimerThatOutlivesAnEmergencyStopIsNoOverlap) {
-    Pair p;
+    Pair p(without_freezing(*config()));
     p.c.logging = true;
     isolate_alpha(p, true);
     p.run(5 * s);

@@ -464,6 +464,29 @@ TEST_F(GatewayVote, ARebootedStandbyTakesNothingFromADeafOwner) {
     EXPECT_EQ(pair->machine(second_node).node->decision()->id, decision->id) << "the group is taken and given back";
 }
 
+TEST_F(GatewayVote, AnOwnerGivesADeafStandbyAGroupThatHasNoBitAmongTheClaims) {
+    start([](Spec& spec) {
+        GroupSpec filler = spec.groups[0];
+        filler.resources.resize(1);
+        for (int number = 0; number < 64; ++number) {
+            filler.name = "filler-" + std::to_string(number);
+            filler.resources[0].name = filler.resources[0].attributes["address"] = filler.name + "-ip";
+            spec.groups.insert(spec.groups.begin(), filler);
+        }
+    });
+    for (GroupSpec const& group : pair->spec().groups)
+        if (group.name.starts_with("filler-")) pair->command(first_node, {group.name, Verb::offline, group.name});
+    run(10 * one_second);
+    pair->conditions.stop_stalls[at(first_node)].insert("web-server");  // An orderly stop would come too late.
+    drop_frames_from(first_node);
+    for (int step = 0; step < 1000 && joined(); ++step) run(ms);
+    pair->memory.partitioned = true;  // Without a claim, the owner learns of the takeover only afterwards.
+    for (int look = 0; look < 5; ++look) {
+        run(2 * one_second);
+        EXPECT_TRUE(runs(second_node, "web-ip") && !runs(first_node, "web-ip"));
+    }
+}
+
 TEST_F(GatewayVote, AJoinedNodeReportsAGatewayThatAnswersOnlySomeProbes) {
     start();
     for (double const loss : {0.01, 0.7, 0.0}) {

@@ -26,14 +26,19 @@ void expect_owner_to_keep_serving(Pair& pair) {
     EXPECT_TRUE(pair.nothing_on(b));
 }
 
+// The read before a claim, which only a marked pair makes, can hide a wait that ends too early.
 TEST(WhoGoesFirst, TheOwnerAlthoughTheStandbyOnceHadASlowCycle) {
-    Pair pair;
-    pair.c.conditions.disk[1].io = {400 * ms, 400 * ms};
-    cut_links(pair, true);
-    pair.run(1500 * ms);
-    cut_links(pair, false);
-    pair.run(5 * s);
-    expect_owner_to_keep_serving(pair);
+    for (bool const has_marker : {true, false}) {
+        auto with = std::make_shared<Config>(*config());
+        with->spec.has_marker = has_marker;
+        Pair pair(with);
+        pair.c.conditions.disk[1].io = {400 * ms, 400 * ms};
+        cut_links(pair, true);
+        pair.run(1500 * ms);
+        cut_links(pair, false);
+        pair.run(5 * s);
+        expect_owner_to_keep_serving(pair);
+    }
 }
 
 TEST(WhoGoesFirst, TheOwnerAlthoughTheStandbyOnceHadASlowFsync) {
