@@ -1,15 +1,15 @@
 // See builder.hpp: the elements, one function each.
 #include "config/builder/builder.hpp"
 
-#include "config/advice/nearest.hpp"
-#include "config/builder/depends.hpp"
 #include "config/fence_agents.hpp"
-#include "config/nfs_server.hpp"
+#include "config/builder/depends.hpp"
+#include "config/advice/nearest.hpp"
 #include "config/resource_types/replication.hpp"
 #include "config/resource_types/shares.hpp"
 #include "config/safeguards.hpp"
-#include "config/secrets/secrets.hpp"
 #include "config/server_checks.hpp"
+#include "config/secrets/secrets.hpp"
+#include "config/nfs_server.hpp"
 
 #include <algorithm>
 
@@ -56,7 +56,8 @@ std::size_t count_child_elements(tinyxml2::XMLElement const& parent) {
 
 Spec SpecBuilder::build(Element const& root) {
     if (std::string_view(root.Name()) != "cluster") {
-        problems_.error(root.GetLineNum(), "<" + std::string(root.Name()) + ">: the root element must be <cluster name=\"...\">");
+        problems_.error(root.GetLineNum(),
+                        "<" + std::string(root.Name()) + ">: the root element must be <cluster name=\"...\">");
         return {};
     }
     ElementAttributes const given(root, {&element("cluster").attributes}, problems_);
@@ -74,14 +75,10 @@ Spec SpecBuilder::build(Element const& root) {
                     {"group", [&](Element const& e) { group(e); }}});
     check_nodes(root.GetLineNum());
     check_timing();
-    if (!spec_.watchdog.device.empty() &&
-        spec_.watchdog.timeout.count() == 0)  // not before the guard's own enforcement has had its time
+    if (!spec_.watchdog.device.empty() && spec_.watchdog.timeout.count() == 0)  // not before the guard's own enforcement has had its time
         spec_.watchdog.timeout = std::chrono::ceil<std::chrono::seconds>(spec_.timing.permit + std::chrono::seconds(1));
     if (!spec_.watchdog.device.empty() && spec_.watchdog.timeout < spec_.timing.permit)
-        problems_.newer_rule(watchdog_line_, "<watchdog>: attribute 'timeout': " + format_duration(spec_.watchdog.timeout) +
-                                                 " is shorter than the permit (" + format_duration(spec_.timing.permit) +
-                                                 "), so the watchdog could reset a node whose permit is still valid. Remove the "
-                                                 "attribute 'timeout', or set the timeout to at least the permit's length");
+        problems_.newer_rule(watchdog_line_, "<watchdog>: attribute 'timeout': " + format_duration(spec_.watchdog.timeout) + " is shorter than the permit (" + format_duration(spec_.timing.permit) + "), so the watchdog could reset a node whose permit is still valid. Remove the attribute 'timeout', or set the timeout to at least the permit's length");
     check_references();
     check_fences();
     check_depends();
@@ -100,9 +97,9 @@ Spec SpecBuilder::build(Element const& root) {
     if (!problems_.any_error()) add_safeguards(spec_);
     if (!problems_.any_error()) add_server_checks(spec_);
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
-        problems_.warning(root.GetLineNum(),
-                          "<cluster>: there is no <quorum disk=\"...\"/>; without a quorum disk or witness, there is no automatic "
-                          "failover when a node is lost");
+        problems_.warning(
+            root.GetLineNum(),
+            "<cluster>: there is no <quorum disk=\"...\"/>; without a quorum disk or witness, there is no automatic failover when a node is lost");
     }
     return std::move(spec_);
 }
@@ -140,8 +137,7 @@ void SpecBuilder::unknown_child(Element const& child, Element const& of, std::ve
                                              })) {
         message += "; it belongs in " + std::string(element(name).parents);
     } else {
-        message += near + (near.empty() ? "; " : " ") +
-                   (known.empty() ? "no elements are allowed here" : "valid elements: " + list_of(known));
+        message += near + (near.empty() ? "; " : " ") + (known.empty() ? "no elements are allowed here" : "valid elements: " + list_of(known));
     }
     problems_.error(child.GetLineNum(), std::move(message));
 }
@@ -163,8 +159,7 @@ void SpecBuilder::node(Element const& e) {
     if (e.FirstChildElement("link") == nullptr) {
         problems_.error(e.GetLineNum(), given.what() + ": no <link address=\"...\"/>; a node needs at least one link");
     } else if (made.links.size() > config_max_links) {
-        problems_.error(e.GetLineNum(),
-                        given.what() + ": too many links; the limit is " + std::to_string(config_max_links) + " per node");
+        problems_.error(e.GetLineNum(), given.what() + ": too many links; the limit is " + std::to_string(config_max_links) + " per node");
     }
     nodes_.push_back(std::move(made));
     node_lines_.push_back(e.GetLineNum());
@@ -191,8 +186,7 @@ void SpecBuilder::watchdog(Element const& e) {
     if (spec_.watchdog.device.find(' ') != std::string::npos)
         problems_.error(given.line("device"), given.what() + ": attribute 'device': the path must not contain spaces");
     if (spec_.watchdog.timeout.count() % Duration(std::chrono::seconds(1)).count() != 0)
-        problems_.error(given.line("timeout"),
-                        given.what() + ": attribute 'timeout': use whole seconds, not " + format_duration(spec_.watchdog.timeout));
+        problems_.error(given.line("timeout"), given.what() + ": attribute 'timeout': use whole seconds, not " + format_duration(spec_.watchdog.timeout));
 }
 
 // The device becomes a resource for the agent hosts, which nobody owns and no group has.
@@ -210,15 +204,10 @@ void SpecBuilder::fence(Element const& e) {
     std::string const agent = given.text("agent");
     bool const named = agent.starts_with("fence_") && agent.find('/') == std::string::npos;
     if (given.given("agent") && ((!named && !agent.starts_with('/')) || agent.find(' ') != std::string::npos))
-        problems_.error(
-            given.line("agent"),
-            given.what() +
-                ": attribute 'agent': use the name of a fence agent, such as fence_ipmilan, or an absolute path without spaces");
+        problems_.error(given.line("agent"), given.what() + ": attribute 'agent': use the name of a fence agent, such as fence_ipmilan, or an absolute path without spaces");
     if (given.text("cuts") == "power" && is_storage_fence_agent(agent))
-        problems_.error(given.line("cuts"), given.what() + ": attribute 'cuts': " + agent +
-                                                " cuts only storage access, not power; remove the attribute 'cuts'");
-    if (given.text("cuts") == "storage" || is_storage_fence_agent(agent))
-        device.attributes["cuts"] = "storage", device.attributes["action"] = "off";
+        problems_.error(given.line("cuts"), given.what() + ": attribute 'cuts': " + agent + " cuts only storage access, not power; remove the attribute 'cuts'");
+    if (given.text("cuts") == "storage" || is_storage_fence_agent(agent)) device.attributes["cuts"] = "storage", device.attributes["action"] = "off";
     made.timeout = given.given("timeout") ? given.duration("timeout") : default_fence_timeout(device, given.duration("timeout"));
     made.every = given.duration("every");
     made.always = given.text("always") == "yes";
@@ -253,8 +242,7 @@ void SpecBuilder::network(Element const& e) {
         ping_addresses_.push_back({*address, 0, given.what() + ": attribute 'ping'", {}, given.line("ping")});
     }
     if (!given.written("interface") && !given.written("ping"))
-        problems_.error(e.GetLineNum(),
-                        given.what() + ": there is nothing to monitor; add the attribute 'interface', 'ping' or both");
+        problems_.error(e.GetLineNum(), given.what() + ": there is nothing to monitor; add the attribute 'interface', 'ping' or both");
     network_lines_.push_back(e.GetLineNum());
     spec_.networks.push_back(std::move(made));
 }
@@ -285,20 +273,16 @@ void SpecBuilder::group(Element const& e) {
     made.follows_replica = given.text("follows-replica");
     std::size_t const index = spec_.groups.size();
     if (given.given("follows-replica"))
-        replica_references_.push_back(
-            {given.what(), "follows-replica", made.follows_replica, given.line("follows-replica"), index, {}});
+        replica_references_.push_back({given.what(), "follows-replica", made.follows_replica, given.line("follows-replica"), index, {}});
     if (given.given("preferred"))
         node_references_.push_back({given.what(), "preferred", given.text("preferred"), given.line("preferred"), index, {}});
     for (char const* attribute : {"apart", "after", "with"})
-        if (given.given(attribute))
-            group_references_.push_back({given.what(), attribute, given.text(attribute), given.line(attribute), index, {}});
+        if (given.given(attribute)) group_references_.push_back({given.what(), attribute, given.text(attribute), given.line(attribute), index, {}});
     if (index == config_max_groups)
         problems_.error(e.GetLineNum(), given.what() + ": too many groups; the limit is " + std::to_string(config_max_groups));
     made.resources.reserve(std::min(count_child_elements(e), config_max_resources));
-    children(e,
-             {{"health", [&](Element const& h) { group_check(h, made); }},
-              {"hook", [&](Element const& h) { hook(h, made); }},
-              {"files", [&](Element const& f) { files(f, made); }}},
+    children(e, {{"health", [&](Element const& h) { group_check(h, made); }}, {"hook", [&](Element const& h) { hook(h, made); }},
+                 {"files", [&](Element const& f) { files(f, made); }}},
              [&](Element const& r) { resource(r, made); });
     if (given.text("order") == "listed") order_as_listed(made);
     if (!problems_.any_error()) start_nfs_server_last(made);
@@ -322,8 +306,7 @@ void SpecBuilder::unknown_resource(Element const& e, GroupSpec const& of) {
         message += describe(e) + ": the type " + std::string(type) +
                    " is not supported in this version; valid types: " + list_of(type_names());
     } else if (other) {
-        message +=
-            "<" + std::string(type) + "> is not allowed in a group; the element belongs in " + std::string(element(type).parents);
+        message += "<" + std::string(type) + "> is not allowed in a group; the element belongs in " + std::string(element(type).parents);
     } else {
         std::vector<std::string_view> near = type_names();
         near.insert(near.end(), planned_types().begin(), planned_types().end());
@@ -338,8 +321,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     TypeInfo const* const type = find_type(e.Name());
     if (++resources_ > config_max_resources) {
         if (!resources_refused_)
-            problems_.error(e.GetLineNum(),
-                            describe(e) + ": too many resources; the limit is " + std::to_string(config_max_resources));
+            problems_.error(e.GetLineNum(), describe(e) + ": too many resources; the limit is " + std::to_string(config_max_resources));
         resources_refused_ = true;
         return;
     }
@@ -357,8 +339,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.retry_after = given.duration("retry-after");
     if (!given.given("retry-after")) made.retry_at_most = std::chrono::seconds(15);
     made.traits = type->traits;
-    made.live_attributes = {
-        [](std::string_view of_type, std::string_view name) { return on_change_of(of_type, name) != OnChange::restart; }};
+    made.live_attributes = {[](std::string_view of_type, std::string_view name) { return on_change_of(of_type, name) != OnChange::restart; }};
     if (made.traits.replicated) made.replication = replication_spec(made);
     made.repairable = type->repairable;
     made.online_timeout = given.duration("online-timeout");
@@ -383,8 +364,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
                 {prefix->address, 0, given.what() + ": attribute 'address'", "address of " + given.what(), given.line("address")});
         }
     }
-    if (auto const options = made.type == "file-share" ? with_options_of_lines(e.Attribute("options")) : std::nullopt;
-        options && given.text("server") != "kernel") {
+    if (auto const options = made.type == "file-share" ? with_options_of_lines(e.Attribute("options")) : std::nullopt; options && given.text("server") != "kernel") {
         std::string const joined = std::exchange(made.attributes["options"], *options);
         // Older versions stored such lines as one setting, and so did not check the later ones.
         if (problems_.is_about_stored_text() && why_no_share(made.attributes, "options")) made.attributes["options"] = joined;
@@ -393,10 +373,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     if (e.NoChildren()) return of.resources.push_back(std::move(made));
     int restart_line = 0;
     Children known{{"health", [&](Element const& h) { health(h, made); }},
-                   {"restart",
-                    [&](Element const& r) {
-                        if (once(r, restart_line)) restart(r, made);
-                    }},
+                   {"restart", [&](Element const& r) { if (once(r, restart_line)) restart(r, made); }},
                    {"param", [&](Element const& p) { param(p, made); }}};
     if (made.type == "virtual-server") known.emplace_back("real-server", [&](Element const& s) { real_server(s, made); });
     children(e, known);
@@ -414,8 +391,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of, std::string const& 
         std::string const what = "<health> of " + owner + " " + quoted(of.name) + ": attribute 'type'";
         problems_.error(e.GetLineNum(), type == nullptr ? what + " is missing; use one of " + known
                                                         : what + ": " + quoted(type) + " isn't a health check type" +
-                                                              did_you_mean(type, names) +
-                                                              (nearest(type, names).empty() ? ";" : "") + " valid types: " + known);
+                                                              did_you_mean(type, names) + (nearest(type, names).empty() ? ";" : "") + " valid types: " + known);
         return;
     }
     ElementAttributes const given(e, {&element("health").attributes, &agent->attributes}, problems_);
@@ -430,19 +406,12 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of, std::string const& 
     made.failures = static_cast<int>(given.integer("failures"));
     made.unknown_failures = static_cast<int>(given.integer("unknown-failures"));
     made.start_period_adapts = !given.given("start-period");
-    made.start_period = given.given("start-period") ? given.duration("start-period")
-                        : agent->checks_the_node    ? Duration{0}
-                                                    : of.online_timeout;
-    if (given.given("patience"))
-        made.attributes["patience"] = given.text("patience");
-    else if (!of.type.empty() && !given.given("timeout") && is_patient_by_default(made.type))
-        made.attributes["patience"] = usual_patience;
-    if (given.given("patience") && of.type.empty())
-        problems_.error(e.GetLineNum(), what + ": attribute 'patience' is only for a check of a resource; remove it");
+    made.start_period = given.given("start-period") ? given.duration("start-period") : agent->checks_the_node ? Duration{0} : of.online_timeout;
+    if (given.given("patience")) made.attributes["patience"] = given.text("patience");
+    else if (!of.type.empty() && !given.given("timeout") && is_patient_by_default(made.type)) made.attributes["patience"] = usual_patience;
+    if (given.given("patience") && of.type.empty()) problems_.error(e.GetLineNum(), what + ": attribute 'patience' is only for a check of a resource; remove it");
     if (agent->validate != nullptr) agent->validate({given, of, what, validation_});
-    if (of.health.size() == config_max_checks)
-        problems_.newer_rule(
-            e.GetLineNum(), what + ": too many health checks; the limit is " + std::to_string(config_max_checks) + " per resource");
+    if (of.health.size() == config_max_checks) problems_.newer_rule(e.GetLineNum(), what + ": too many health checks; the limit is " + std::to_string(config_max_checks) + " per resource");
     of.health.push_back(std::move(made));
 }
 
@@ -451,29 +420,17 @@ void SpecBuilder::param(Element const& e, ResourceSpec& of) {
     ElementAttributes const given(e, {&element("param").attributes}, problems_);
     children(e, {});
     std::string const name = given.text("name"), what = "<param name=" + quoted(name) + "> of resource " + quoted(of.name);
-    if (!descriptor_of(of).takes_parameters && of.type != "fence-device")
-        return problems_.error(e.GetLineNum(), what + ": only <ocf> and <fence> have parameters");
-    bool const plain = !name.empty() && name.size() <= 100 && std::all_of(name.begin(), name.end(), [](char c) {
-        return std::isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-';
-    });
-    if (!plain && given.given("name"))
-        return problems_.error(given.line("name"),
-                               what + ": attribute 'name': use only letters, digits, '_' and '-', at most 100 characters");
-    if (given.given("value") == given.given("value-file"))
-        return problems_.error(e.GetLineNum(), what + ": set exactly one of the attributes 'value' and 'value-file'");
-    bool const of_a_fence = of.type == "fence-device" &&
-                            (name == "login" || name == "auth");  // a user's name, and a method: what fence agents mean by them
-    bool const reservation_key = of.type == "fence-device" && name == "key" &&
-                                 is_storage_fence_agent(of.attributes.at("agent"));  // any node can read it from the disk
+    if (!descriptor_of(of).takes_parameters && of.type != "fence-device") return problems_.error(e.GetLineNum(), what + ": only <ocf> and <fence> have parameters");
+    bool const plain = !name.empty() && name.size() <= 100 && std::all_of(name.begin(), name.end(), [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-'; });
+    if (!plain && given.given("name")) return problems_.error(given.line("name"), what + ": attribute 'name': use only letters, digits, '_' and '-', at most 100 characters");
+    if (given.given("value") == given.given("value-file")) return problems_.error(e.GetLineNum(), what + ": set exactly one of the attributes 'value' and 'value-file'");
+    bool const of_a_fence = of.type == "fence-device" && (name == "login" || name == "auth");  // a user's name, and a method: what fence agents mean by them
+    bool const reservation_key = of.type == "fence-device" && name == "key" && is_storage_fence_agent(of.attributes.at("agent"));  // any node can read it from the disk
     if (given.given("value") && !of_a_fence && !reservation_key && names_a_secret(name))
-        return problems_.error(given.line("value"),
-                               what +
-                                   ": secrets are not allowed in the configuration; put the value in a file on both nodes (owned "
-                                   "by root, mode 0600) and set the attribute 'value-file' to the file's path");
+        return problems_.error(given.line("value"), what + ": secrets are not allowed in the configuration; put the value in a file on both nodes (owned by root, mode 0600) and set the attribute 'value-file' to the file's path");
     bool const fresh = !of.attributes.contains("param:" + name) && !of.attributes.contains("param-file:" + name);
     if (!fresh) return problems_.error(e.GetLineNum(), what + " is given twice");
-    of.attributes[(given.given("value") ? "param:" : "param-file:") + name] =
-        given.given("value") ? given.text("value") : given.text("value-file");
+    of.attributes[(given.given("value") ? "param:" : "param-file:") + name] = given.given("value") ? given.text("value") : given.text("value-file");
 }
 
 void SpecBuilder::restart(Element const& e, ResourceSpec& of) {

@@ -3,12 +3,12 @@
 
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/os/kept_units.hpp"
+#include "config/attributes.hpp"
 #include "clusterd/platform/os/apparmor_denials.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/platform/os/kept_units.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/platform/os/unit_journal.hpp"
-#include "config/attributes.hpp"
 #include "resources/commands/failed_change.hpp"
 #include "resources/commands/manual_stop.hpp"
 #include "resources/commands/triggered_unit.hpp"
@@ -38,8 +38,7 @@ namespace clusterd {
 namespace {
 
 constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
-// A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is
-// starting.
+// A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is starting.
 constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
 // A unit is polled only while there is a warning about it, because systemd sends no signal for a link that is removed by hand.
 constexpr Duration unit_warning_pace = std::chrono::seconds(3);
@@ -56,13 +55,7 @@ int stop_signal_of(ResourceSpec const& resource) {  // 0: none
 class Service final : public Driver {
 public:
     Service(ResourceSpec resource, DriverContext context)
-        : resource_(std::move(resource)),
-          context_(std::move(context)),
-          unit_(Attributes(resource_.attributes).text("unit")),
-          warm_(is_warm(resource_)),
-          condition_(resource_.name, unit_),
-          manual_(resource_.name, condition_),
-          control_(resource_, condition_, manual_) {
+        : resource_(std::move(resource)), context_(std::move(context)), unit_(Attributes(resource_.attributes).text("unit")), warm_(is_warm(resource_)), condition_(resource_.name, unit_), manual_(resource_.name, condition_), control_(resource_, condition_, manual_) {
         wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
         change_.configure(read_unit_rules(resource_.attributes));
     }
@@ -80,8 +73,7 @@ public:
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
         // A timer or socket has no process, so it outlasts a kill. Adopting it would let it start its service on a former owner.
-        bool const is_left_over = is_trigger_unit(unit_) && !warm_ && !condition_.installed_text(unit_).empty() &&
-                                  !condition_.start_allowed() && !condition_.in_maintenance();
+        bool const is_left_over = is_trigger_unit(unit_) && !warm_ && !condition_.installed_text(unit_).empty() && !condition_.start_allowed() && !condition_.in_maintenance();
         auto state = control_.take(**bus);
         if (state && state->runs() && is_left_over) {
             auto const stopped = stop_units(**bus);
@@ -94,10 +86,8 @@ public:
             if (policy().holds) manual_.arm_for_running(**bus, unit_);
             return watch_online(**bus, *state);
         }
-        if (policy().holds && condition_.start_allowed() && (condition_.start_is_held() || is_stopped_by_hand(**bus, *state)))
-            return watch_held(**bus, *state);
-        bool const is_between_runs =
-            state->awaits_restart() || (was_online && (state->job || !state->ended() || !change_.complaint().empty()));
+        if (policy().holds && condition_.start_allowed() && (condition_.start_is_held() || is_stopped_by_hand(**bus, *state))) return watch_held(**bus, *state);
+        bool const is_between_runs = state->awaits_restart() || (was_online && (state->job || !state->ended() || !change_.complaint().empty()));
         if (is_between_runs && condition_.start_allowed()) return watch_between_runs(**bus, *state);
         if (!state->ended() || state->job) {
             if (condition_.in_maintenance()) watch_for_start();
@@ -132,23 +122,13 @@ public:
         if (!bus) return failed(bus.error());
         auto const before = control_.take_for_start(**bus);
         if (!before) return failed_with(before.error());
-        if (before->load == "not-found")
-            return {ResourceState::failed,
-                    say("there is no such unit on this node; install the unit, or exclude this node with possible=\"...\""), false};
-        if (before->load != "loaded")
-            return {ResourceState::failed,
-                    say(fmt::format("the unit's load state on this node is '{}'; see systemctl status {}", before->load, unit_)),
-                    false};
+        if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install the unit, or exclude this node with possible=\"...\""), false};
+        if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("the unit's load state on this node is '{}'; see systemctl status {}", before->load, unit_)), false};
         bool const trigger = is_trigger_unit(unit_);
         if (trigger)
-            if (auto const found = find_triggered_unit(**bus, before->id); !found)
-                return {ResourceState::failed, say(found.error()), false};
+            if (auto const found = find_triggered_unit(**bus, before->id); !found) return {ResourceState::failed, say(found.error()), false};
         std::string const group = cgroup_to_guard(**bus, *before);
-        if (group.empty() && !trigger)
-            return {ResourceState::failed,
-                    say("the unit runs in the root slice (Slice=-.slice), where clusterd cannot kill the unit's processes; set "
-                        "Slice=system.slice"),
-                    false};
+        if (group.empty() && !trigger) return {ResourceState::failed, say("the unit runs in the root slice (Slice=-.slice), where clusterd cannot kill the unit's processes; set Slice=system.slice"), false};
         if (!group.empty())
             if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
@@ -168,20 +148,16 @@ public:
         if (!after) return failed_with(after.error());
         if ((*bus)->last_job_result() == "canceled" && is_stopped_by_hand(**bus, *after)) return watch_held(**bus, *after);
         if (!started || !after->runs()) {
-            std::string const how = after->ended() || after->awaits_restart() ? say(how_it_ended(*after))
-                                    : started ? say("the unit's state is " + after->active + " after the start")
-                                              : started.error();
+            std::string const how = after->ended() || after->awaits_restart() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
             std::string const logged = messages_since(*after, began);
-            std::string const message =
-                fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
-                            os::remark_on_denial_since(began), unit_);
+            std::string const message = fmt::format("{}{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")",
+                                                    os::remark_on_denial_since(began), unit_);
             if (!after->job && change_.explains(*after, message)) return watch_between_runs(**bus, *after);
             change_watch(&UnitWatch::start_has_failed);
             return failed_with(message);
         }
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
-            if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned)
-                return failed(owned.error());
+            if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
         }
         return watch_online(**bus, *after);
     }
@@ -192,16 +168,14 @@ public:
         condition_.forbid_start();  // first, or a client of its socket would start it again
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
-        if (is_stray) [[maybe_unused]]
-            auto const restored = control_.take(**bus);  // its drop-in may have been removed
+        if (is_stray) [[maybe_unused]] auto const restored = control_.take(**bus);  // its drop-in may have been removed
         bool const was_down = has_failed || !change_.complaint().empty();
         change_.stopped(patience_ == Patience::of_the_unit);
         // A reboot can follow `disable --now` before the watch has seen it.
         bool is_disabled = false;
         if (policy().obeys && policy().holds && was.is_online())
             if (auto const before = (*bus)->state(unit_)) is_disabled = before->ended() && was_disabled_by_hand(**bus, *before);
-        auto const stopped = is_stray ? order(*bus, std::min(deadline, boot_now() + stray_stop_timeout), &Service::stop_units)
-                                      : order_patiently(*bus, deadline, &Service::stop_units);
+        auto const stopped = is_stray ? order(*bus, std::min(deadline, boot_now() + stray_stop_timeout), &Service::stop_units) : order_patiently(*bus, deadline, &Service::stop_units);
         (*bus)->deadline(deadline);
         DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error(), was_down);
         if (outcome.state != ResourceState::offline) return outcome;
@@ -226,10 +200,7 @@ public:
         change_watch(&UnitWatch::stop_begins);
         condition_.forbid_start();
         auto const left = context_.guard.kill_all(resource_.name);
-        if (left && *left > 0)
-            return failed(fmt::format(
-                "{} of the unit's processes did not exit after SIGKILL, probably because the processes are waiting for a device",
-                *left));
+        if (left && *left > 0) return failed(fmt::format("{} of the unit's processes did not exit after SIGKILL, probably because the processes are waiting for a device", *left));
         return stop(deadline);  // it is dead; systemd takes note, and a start that still waits is called off
     }
 
@@ -249,15 +220,13 @@ private:
         bool has_exited_cleanly() override { return clusterd::has_exited_cleanly(state_); }
         std::string describe_end(bool is_clean) override {
             if (is_clean) return service_.say(service_.clean_exit()) + last_words(state_);
-            return service_.say(state_.result == "success" ? "the unit's main process has ended" : how_it_ended(state_)) +
-                   last_words(state_);
+            return service_.say(state_.result == "success" ? "the unit's main process has ended" : how_it_ended(state_)) + last_words(state_);
         }
         void see_run(bool is_held) override { service_.change_.see(state_, is_held); }
         bool change_may_explain() override { return service_.change_.may_explain(state_); }
         void explain_by_change(std::string const& how) override { service_.change_.explains(state_, how); }
         Breakage breakage() override {
-            return {service_.change_.complaint(),
-                    service_.change_.kind() == Intervention::broken ? UnitPhase::broken : UnitPhase::broken_after_upgrade};
+            return {service_.change_.complaint(), service_.change_.kind() == Intervention::broken ? UnitPhase::broken : UnitPhase::broken_after_upgrade};
         }
 
     private:
@@ -268,10 +237,8 @@ private:
 
     UnitPolicy policy() const { return control_.policy(); }
 
-    // A systemd that is re-executed (its package's upgrade) ends every connection, and goes on with its jobs: to order the same
-    // again joins them.
-    Result<Done> order(std::unique_ptr<SystemdManager>& bus, Instant deadline,
-                       Result<Done> (Service::*what)(SystemdManager&) const) const {
+    // A systemd that is re-executed (its package's upgrade) ends every connection, and goes on with its jobs: to order the same again joins them.
+    Result<Done> order(std::unique_ptr<SystemdManager>& bus, Instant deadline, Result<Done> (Service::*what)(SystemdManager&) const) const {
         for (;;) {
             bus->deadline(deadline == forever ? forever : deadline - to_clean_up);
             Result<Done> done = (this->*what)(*bus);
@@ -287,16 +254,13 @@ private:
     }
 
     // It moves `deadline` for as long as the unit's own settings give it more time.
-    Result<Done> order_patiently(std::unique_ptr<SystemdManager>& bus, Instant& deadline,
-                                 Result<Done> (Service::*what)(SystemdManager&) const) {
+    Result<Done> order_patiently(std::unique_ptr<SystemdManager>& bus, Instant& deadline, Result<Done> (Service::*what)(SystemdManager&) const) {
         if (patience_ == Patience::while_working && context_.extend) return order_while_working(bus, deadline, what);
         Duration const slice = std::clamp<Duration>(deadline - boot_now(), 4 * to_clean_up, UnitPatience::slice);
         UnitPatience patience(resource_.name, context_.guard);
         for (stop_signal_ = stop_signal_of(resource_);; stop_signal_ = 0) {
             Result<Done> done = order(bus, deadline, what);
-            if (done || patience_ == Patience::none || !context_.extend || !bus->last_job_result().empty() ||
-                ms_left(deadline - 2 * to_clean_up) > 0)
-                return done;
+            if (done || patience_ == Patience::none || !context_.extend || !bus->last_job_result().empty() || ms_left(deadline - 2 * to_clean_up) > 0) return done;
             context_.extend(deadline = boot_now() + slice);
             bus->deadline(deadline);
             auto const state = bus->state(unit_);
@@ -306,8 +270,7 @@ private:
     }
 
     // Clients are waiting, so it moves `deadline` only for as long as the unit works.
-    Result<Done> order_while_working(std::unique_ptr<SystemdManager>& bus, Instant& deadline,
-                                     Result<Done> (Service::*what)(SystemdManager&) const) {
+    Result<Done> order_while_working(std::unique_ptr<SystemdManager>& bus, Instant& deadline, Result<Done> (Service::*what)(SystemdManager&) const) {
         Instant const latest = what == &Service::stop_units ? boot_now() + ResourceSpec().offline_timeout : forever;
         WorkMeter meter(resource_.name, context_.guard);
         meter.sample();
@@ -364,9 +327,7 @@ private:
         auto const named = name_to_guard(bus, state);
         if (auto const allowed = named ? condition_.allow_start(true) : named; !allowed) return failed(allowed.error());
         Evidence evidence(*this, bus, state);
-        return {.state = ResourceState::online,
-                .message = {},
-                .intervention = begin_watch(&UnitWatch::found_held, phase_of_hold(policy(), evidence))};
+        return {.state = ResourceState::online, .message = {}, .intervention = begin_watch(&UnitWatch::found_held, phase_of_hold(policy(), evidence))};
     }
     // The unit may run here, and systemd or an administrator is working on it.
     DriverOutcome watch_between_runs(SystemdManager& bus, UnitState const& state) {
@@ -382,9 +343,7 @@ private:
         std::string warnings;
         auto const add = [&warnings](std::string const& text) { warnings += (warnings.empty() ? "" : ". Also, ") + text; };
         for (Finding const& problem : unit_problems(bus, state)) add(problem.message + "; " + problem.next);
-        if (unit_is_enabled(state))
-            add(say("the unit is enabled, so systemd tries to start the unit at boot; run on both nodes: " +
-                    how_to_disable_unit(state)));
+        if (unit_is_enabled(state)) add(say("the unit is enabled, so systemd tries to start the unit at boot; run on both nodes: " + how_to_disable_unit(state)));
         return warnings;
     }
 
@@ -410,8 +369,7 @@ private:
         return Error{"the unit was started outside the cluster, and could not be stopped for a clean start: " + stopped.error()};
     }
     DriverOutcome disowned() const {
-        if (auto const given_back = context_.guard.disown_cgroup(resource_.name, {}); !given_back)
-            return unknown(given_back.error());
+        if (auto const given_back = context_.guard.disown_cgroup(resource_.name, {}); !given_back) return unknown(given_back.error());
         return {ResourceState::offline, {}, true};
     }
 
@@ -422,31 +380,20 @@ private:
         auto left = context_.guard.count(resource_.name);
         if (!left) return unknown(left.error());
         bool const is_forced = !state->ended() || (state->result == "timeout" && !was_down);
-        char const* const limit = state->ended()                         ? "its TimeoutStopSec="
-                                  : patience_ == Patience::while_working ? "the time that it gets after a hang"
-                                                                         : "its offline-timeout";
+        char const* const limit = state->ended() ? "its TimeoutStopSec=" : patience_ == Patience::while_working ? "the time that it gets after a hang" : "its offline-timeout";
         if (!state->ended() || *left > 0) {
             left = context_.guard.kill_all(resource_.name);
             if (!left) return unknown(left.error());
-            if (*left > 0)
-                return failed(
-                    fmt::format("{} of the unit's processes did not exit after SIGKILL, probably because the processes are waiting "
-                                "for a device",
-                                *left));
+            if (*left > 0) return failed(fmt::format("{} of the unit's processes did not exit after SIGKILL, probably because the processes are waiting for a device", *left));
             [[maybe_unused]] auto const noted = bus.stop(unit_);
             state = bus.state(unit_);
             if (!state) return unknown_with(state.error());
         }
         if (state->load == "not-found") return disowned();
-        if (!state->ended())
-            return failed(fmt::format("systemd still reports the unit as {} ({}){}", state->active, state->sub,
-                                      why.empty() ? "" : "; " + why));
-        if (state->active == "failed") [[maybe_unused]]
-            auto const forgotten = bus.reset_failed(unit_);
+        if (!state->ended()) return failed(fmt::format("systemd still reports the unit as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
+        if (state->active == "failed") [[maybe_unused]] auto const forgotten = bus.reset_failed(unit_);
         DriverOutcome outcome = disowned();
-        if (is_forced && outcome.message.empty())
-            outcome.message =
-                say(fmt::format("the unit did not stop within {}, and was killed, so it may not have saved its state", limit));
+        if (is_forced && outcome.message.empty()) outcome.message = say(fmt::format("the unit did not stop within {}, and was killed, so it may not have saved its state", limit));
         return outcome;
     }
 
@@ -454,8 +401,7 @@ private:
         bool const killed = s.main_code == CLD_KILLED || s.main_code == CLD_DUMPED, by_force = was_killed_by_force(s);
         if (s.result == "signal" || s.result == "core-dump" || (by_force && (s.result == "success" || s.result == "exit-code")))
             return fmt::format("the unit's main process was killed by signal {} ({})", s.main_status, strsignal(s.main_status));
-        if (s.result == "exit-code" && (s.main_status == 0 || killed))
-            return "one of the unit's commands (such as ExecStartPre=) failed";
+        if (s.result == "exit-code" && (s.main_status == 0 || killed)) return "one of the unit's commands (such as ExecStartPre=) failed";
         if (s.result == "exit-code") return fmt::format("the unit's main process exited with status {}", s.main_status);
         if (s.result == "timeout") return "the unit did not start within the time set by TimeoutStartSec=, or did not stop in time";
         if (s.result == "success" || s.result.empty()) return "the unit exited, or was stopped outside the cluster";
@@ -501,8 +447,8 @@ private:
         }
         watch_.has_strayed();
         [[maybe_unused]] auto const named = name_to_guard(bus, state);
-        // The core ignores the failure of an offline resource. It stops an online one that is not wanted here, and the failure that
-        // follows makes it stop one that has just become wanted, too.
+        // The core ignores the failure of an offline resource. It stops an online one that is not wanted here, and the failure that follows makes
+        // it stop one that has just become wanted, too.
         DriverOutcome const failure = failed("the unit was started outside the cluster on this node");
         context_.changed({ResourceState::online, failure.message, true});
         context_.changed(failure);
@@ -540,15 +486,12 @@ private:
         return step.verdict;
     }
     std::string clean_exit() const {
-        return "the unit exited cleanly, or was stopped outside the cluster" +
-               (policy().holds ? "; to keep it stopped, use 'systemctl stop " + unit_ + "'" : std::string());
+        return "the unit exited cleanly, or was stopped outside the cluster" + (policy().holds ? "; to keep it stopped, use 'systemctl stop " + unit_ + "'" : std::string());
     }
     void tell_progress(bool works, unsigned which) {
         std::lock_guard const lock(watch_mutex_);
         if (watch_.number() != which || watch_.phase() != UnitPhase::restarting) return;
-        context_.changed({.state = ResourceState::online,
-                          .message = watch_.warnings(),
-                          .intervention = works ? Intervention::recovering : Intervention::restarting});
+        context_.changed({.state = ResourceState::online, .message = watch_.warnings(), .intervention = works ? Intervention::recovering : Intervention::restarting});
     }
     void renew_drop_ins(SystemdManager& bus, UnitControl::Renewal renewal) {
         bus.deadline(boot_now() + std::chrono::seconds(30));
@@ -588,8 +531,7 @@ private:
             if (stopping_) return;
             // The unit may have been edited, reverted or installed. One that is no longer kept is leaving the configuration.
             bool const was_reloaded = std::exchange(reloads, bus->reloads()) != bus->reloads();
-            if (bool const are_old = control_.claim_renewal();
-                are_old || (was_reloaded && policy().obeys && os::is_kept_unit(id))) {
+            if (bool const are_old = control_.claim_renewal(); are_old || (was_reloaded && policy().obeys && os::is_kept_unit(id))) {
                 renew_drop_ins(*bus, are_old ? UnitControl::Renewal::always : UnitControl::Renewal::if_kept);
                 id.clear();
             }
@@ -615,8 +557,7 @@ private:
         if (watch.phase() == UnitPhase::offline && !state.ended()) started_outside(bus, state, which);
         WatchStep::Verdict const verdict = follow(bus, state, watch);
         bool const awaits_run = verdict == between_runs || (verdict == restarting && !state.runs());
-        if (patience.has_run_out(bus, state, awaits_run && policy().obeys))
-            ended_outside(state, which, "the unit's restart does not end");
+        if (patience.has_run_out(bus, state, awaits_run && policy().obeys)) ended_outside(state, which, "the unit's restart does not end");
         if (auto const works = patience.progress(state, verdict == restarting && policy().obeys)) tell_progress(*works, which);
         if (verdict == awaits_fix && change_.retry_is_due() && state.ended() && !state.job && !condition_.in_maintenance()) {
             (void)bus.reset_failed(unit_);
@@ -630,8 +571,7 @@ private:
             ended_outside(state, which, fmt::format("the unit's daemon {} has exited", gone));
         if (verdict == runs && state.runs() && has_warnings()) review_warnings(bus, state, which);
         return std::min({daemons.next_look(), patience.next_look(),
-                         verdict == awaits_fix ? boot_now() + std::chrono::seconds(1) : forever,
-                         has_warnings() ? boot_now() + unit_warning_pace : forever});
+                         verdict == awaits_fix ? boot_now() + std::chrono::seconds(1) : forever, has_warnings() ? boot_now() + unit_warning_pace : forever});
     }
     void rest() const {  // before systemd is tried again
         pollfd p{wake_fd_, POLLIN, 0};
@@ -649,11 +589,9 @@ private:
     // Only the actions use these three.
     Patience patience_ = Patience::none;
     int stop_signal_ = stop_signal_of(resource_);  // It is sent only once in a long stop.
-    Instant armed_until_ =
-        long_ago;  // Until then, the next start looks whether the unit was stopped since the clean-up after a failure.
+    Instant armed_until_ = long_ago;  // Until then, the next start looks whether the unit was stopped since the clean-up after a failure.
     int wake_fd_ = -1;
-    std::mutex
-        watch_mutex_;  // It is also held while a change of watch_ is reported, so that no report follows the start of an action.
+    std::mutex watch_mutex_;  // It is also held while a change of watch_ is reported, so that no report follows the start of an action.
     UnitWatch watch_;
     std::atomic<bool> stopping_{false};
     std::thread watcher_;

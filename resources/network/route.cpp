@@ -4,8 +4,8 @@
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/net/routes.hpp"
 #include "clusterd/platform/net/subnets.hpp"
-#include "config/attributes.hpp"
 #include "resources/network/address_watch.hpp"
+#include "config/attributes.hpp"
 #include "resources/network/route_watch.hpp"
 
 #include <fmt/format.h>
@@ -32,8 +32,7 @@ std::vector<net::NextHop> next_hops_of(Attributes const& attributes) {
 }
 
 bool same_next_hops(std::vector<net::NextHop> const& one, std::vector<net::NextHop> const& other) {
-    return std::ranges::is_permutation(one, other,
-                                       [](auto const& a, auto const& b) { return a.gateway == b.gateway && a.weight == b.weight; });
+    return std::ranges::is_permutation(one, other, [](auto const& a, auto const& b) { return a.gateway == b.gateway && a.weight == b.weight; });
 }
 
 class RouteDriver final : public Driver {
@@ -53,8 +52,7 @@ public:
         if (auto const source = parse_address(attributes.text("source"))) wanted_.source = *source;
         wanted_.metric = static_cast<std::uint32_t>(parse_integer_or(attributes.text("metric"), wanted_.to.address.v6 ? 1024 : 0));
         if (wanted_.to.address.v6 && wanted_.metric == 0) wanted_.metric = 1024;  // as the kernel reads it
-        bool const sets_ipv6_source = wanted_.to.address.v6 && wanted_.source && !wanted_.gateway && wanted_.hops.empty() &&
-                                      attributes.text("metric").empty();
+        bool const sets_ipv6_source = wanted_.to.address.v6 && wanted_.source && !wanted_.gateway && wanted_.hops.empty() && attributes.text("metric").empty();
         if (sets_ipv6_source) wanted_.metric = metric_before_ipv6_subnets;
         wanted_.table = static_cast<std::uint32_t>(parse_integer_or(attributes.text("table"), 254));
     }
@@ -71,8 +69,7 @@ public:
         if (!broken_.empty()) return {};
         auto const link = find_interface();
         if (!link || (!*link && interface_.empty())) return {};
-        std::string const why = net::link_obstacle(*link ? (*link)->name : interface_, link->has_value(), *link && (*link)->up,
-                                                   *link && (*link)->carrier);
+        std::string const why = net::link_obstacle(*link ? (*link)->name : interface_, link->has_value(), *link && (*link)->up, *link && (*link)->carrier);
         return why.empty() ? why : say(why);
     }
 
@@ -89,19 +86,12 @@ public:
         if (!interface_.empty() || (!wanted_.gateway && uses_one_interface())) {
             auto const link = find_interface();
             if (!link) return {ResourceState::failed, say(link.error()), true};
-            if (!*link)
-                return {ResourceState::failed,
-                        say("no interface of this node has the route's subnet or source address; make the route depend on the "
-                            "ip-address resource"),
-                        true};
+            if (!*link) return {ResourceState::failed, say("no interface of this node has the route's subnet or source address; make the route depend on the ip-address resource"), true};
             route.link = (*link)->index;
         }
         if (auto const added = net::add_route(route); !added) return {ResourceState::failed, say(added.error()), true};
         DriverOutcome const after = look();
-        if (after.state != ResourceState::online)
-            return {ResourceState::failed,
-                    after.state == ResourceState::offline ? say("the route disappeared right after it was added") : after.message,
-                    true};
+        if (after.state != ResourceState::online) return {ResourceState::failed, after.state == ResourceState::offline ? say("the route disappeared right after it was added") : after.message, true};
         return watch({});
     }
 
@@ -143,8 +133,7 @@ private:
 
     bool uses_one_interface() const { return wanted_.kind == net::RouteKind::unicast && wanted_.hops.empty(); }
 
-    // The named interface. Otherwise the one that the route last used, or the one in the subnet of its gateway, destination or
-    // source.
+    // The named interface. Otherwise the one that the route last used, or the one in the subnet of its gateway, destination or source.
     Result<std::optional<net::Link>> find_interface() const {
         if (!interface_.empty()) return net::find_link(interface_);
         if (!uses_one_interface()) return std::optional<net::Link>{};
@@ -168,12 +157,9 @@ private:
         if (!stand) return {ResourceState::unknown, say(stand.error()), true};
         if (stand->empty()) return {ResourceState::offline, {}, true};
         net::Route const& route = stand->front();
-        if (route.gateway != wanted_.gateway || route.source != wanted_.source || route.kind != wanted_.kind ||
-            !same_next_hops(route.hops, wanted_.hops) || !is_on_named_interface(route))
-            return {ResourceState::failed,
-                    say(fmt::format("the route was changed to {}; take this resource offline to remove the route",
-                                    net::format_route(route))),
-                    true};
+        if (route.gateway != wanted_.gateway || route.source != wanted_.source || route.kind != wanted_.kind || !same_next_hops(route.hops, wanted_.hops) ||
+            !is_on_named_interface(route))
+            return {ResourceState::failed, say(fmt::format("the route was changed to {}; take this resource offline to remove the route", net::format_route(route))), true};
         return {ResourceState::online, {}, true};
     }
 
@@ -182,16 +168,9 @@ private:
         if (!blocked_by.empty()) return {ResourceState::failed, blocked_by, false, blocked_by};
         if (wanted_.source) {
             auto const stands = net::find_address(*wanted_.source);
-            if (stands && stands->empty())
-                return {ResourceState::failed,
-                        say(fmt::format("the route disappeared because the source address {} was removed",
-                                        format_address(*wanted_.source))),
-                        true};
+            if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("the route disappeared because the source address {} was removed", format_address(*wanted_.source))), true};
         }
-        return {ResourceState::failed,
-                say("the route was removed outside the cluster, or disappeared because the route's interface or the gateway's "
-                    "subnet is no longer available"),
-                true};
+        return {ResourceState::failed, say("the route was removed outside the cluster, or disappeared because the route's interface or the gateway's subnet is no longer available"), true};
     }
 
     // Listens first and looks then: what is removed in between is seen by one of the two.
@@ -203,8 +182,7 @@ private:
             if (outcome.state == ResourceState::unknown) return true;  // the next event tells
             std::string const blocked_by = obstacle(forever);
             if (outcome.state == ResourceState::online) {
-                if (std::exchange(reported, blocked_by) != blocked_by)
-                    context_.changed({ResourceState::online, {}, true, blocked_by});
+                if (std::exchange(reported, blocked_by) != blocked_by) context_.changed({ResourceState::online, {}, true, blocked_by});
                 return true;
             }
             if (outcome.state == ResourceState::offline) outcome = lost(blocked_by);

@@ -9,15 +9,15 @@
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
-#include <fmt/format.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <net/if.h>
 #include <algorithm>
 #include <atomic>
 #include <cstring>
 #include <ctime>
+#include <fmt/format.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
 #include <map>
+#include <net/if.h>
 #include <set>
 
 namespace clusterd {
@@ -70,12 +70,11 @@ struct Renewer {
     std::atomic<std::int64_t> end{long_ago.ns};
 
     Instant tell(std::vector<ElementChange>& changes, int& error) {
-        return tell_in_time([this] { return Instant{end.load()}; }, margin.load(),
-                            [&](bool open, std::uint64_t timeout_ms) {
-                                for (ElementChange& c : changes) c.present = open, c.timeout_ms = timeout_ms;
-                                error = socket.change(table, changes);
-                                return error == 0;
-                            });
+        return tell_in_time([this] { return Instant{end.load()}; }, margin.load(), [&](bool open, std::uint64_t timeout_ms) {
+            for (ElementChange& c : changes) c.present = open, c.timeout_ms = timeout_ms;
+            error = socket.change(table, changes);
+            return error == 0;
+        });
     }
 };
 
@@ -94,9 +93,9 @@ struct Gate::Impl {
     std::set<Address> cluster, allowed, finishing;
     std::set<std::pair<std::string, std::string>> link_local;  // address and interface
     std::map<Address, std::set<std::string>> allowed_zones;    // an address stays open while it is served on any interface
-    std::set<std::string> with_mac, served_with_mac;  // as given to set_addresses(); `cluster` and `allowed` have their MACs, too
-    Instant end = long_ago;                           // of the permit
-    Instant pushed_end = long_ago;                    // what the kernel was told; long_ago: that nothing is allowed
+    std::set<std::string> with_mac, served_with_mac;           // as given to set_addresses(); `cluster` and `allowed` have their MACs, too
+    Instant end = long_ago;         // of the permit
+    Instant pushed_end = long_ago;  // what the kernel was told; long_ago: that nothing is allowed
     Instant pushed_at = long_ago;
     bool timer_set = false;
 
@@ -105,8 +104,7 @@ struct Gate::Impl {
     IoThread thread{"gate", loop};  // where it works; from the worker's start on, with the rights of its other threads
     bool renewing = false, may_have_inherited = true;
     gate::NftRun run;
-    // Of the ruleset, that `run` sets up. Some kernels refuse a chain where one stood, or on an interface that isn't there; then,
-    // none.
+    // Of the ruleset, that `run` sets up. Some kernels refuse a chain where one stood, or on an interface that isn't there; then, none.
     enum class Part : std::uint8_t { sets, main, egress, egress_anew, no_egress } part = Part::main;
     std::vector<std::string> hooked;  // interfaces that have egress chains, or are getting them
     bool hookable = true;             // false: this kernel has no egress chains
@@ -131,10 +129,8 @@ struct Gate::Impl {
     gate::RulesetInput ruleset_input() const {
         gate::RulesetInput input{options.table, {}, {}, hooked, link_local};
         for (auto const& address : cluster) {
-            if (address.mac)
-                input.macs.push_back(fmt::format("0x{:02x}", fmt::join(address.bytes.begin(), address.bytes.begin() + 6, "")));
-            else
-                (address.v6 ? input.v6 : input.v4).push_back(to_text(address));
+            if (address.mac) input.macs.push_back(fmt::format("0x{:02x}", fmt::join(address.bytes.begin(), address.bytes.begin() + 6, "")));
+            else (address.v6 ? input.v6 : input.v4).push_back(to_text(address));
         }
         return input;
     }
@@ -142,8 +138,7 @@ struct Gate::Impl {
     // ---- elements
 
     // The same change in each of our tables that knows such addresses.
-    void add_change(std::vector<ElementChange>& changes, char const* set, Address const& address, bool present,
-                    std::uint64_t timeout_ms) const {
+    void add_change(std::vector<ElementChange>& changes, char const* set, Address const& address, bool present, std::uint64_t timeout_ms) const {
         if (address.mac) {
             if (egress) changes.push_back({NFPROTO_NETDEV, std::string(set) + "mac", address, present, timeout_ms});
             return;
@@ -183,8 +178,7 @@ struct Gate::Impl {
 
     void send(std::vector<ElementChange> const& changes) {
         int error = control.change(options.table, changes);
-        if (error != 0 && egress &&
-            state == State::restoring) {  // the part for egress isn't there yet, or never: the others must not wait for it
+        if (error != 0 && egress && state == State::restoring) {  // the part for egress isn't there yet, or never: the others must not wait for it
             auto rest = changes;
             std::erase_if(rest, [](ElementChange const& c) { return c.family == NFPROTO_NETDEV; });
             error = control.change(options.table, rest);
@@ -208,12 +202,11 @@ struct Gate::Impl {
     void push() {
         if (!usable()) return;
         pushed_at = boot_now();
-        pushed_end = tell_in_time([this] { return end; }, options.margin,
-                                  [this](bool open, std::uint64_t timeout_ms) {
-                                      auto const changes = open_elements(open, timeout_ms);
-                                      if (!changes.empty()) send(changes);
-                                      return true;
-                                  });
+        pushed_end = tell_in_time([this] { return end; }, options.margin, [this](bool open, std::uint64_t timeout_ms) {
+            auto const changes = open_elements(open, timeout_ms);
+            if (!changes.empty()) send(changes);
+            return true;
+        });
     }
 
     // Longer than the kernel knows: nobody here waits for it.
@@ -255,10 +248,8 @@ struct Gate::Impl {
         if (end < pushed_end || (end > pushed_end && due)) {
             renew_timer.reset();
             timer_set = false;
-            if (end > pushed_end && pushed_end != long_ago)
-                renew();
-            else
-                push();
+            if (end > pushed_end && pushed_end != long_ago) renew();
+            else push();
         } else if (end > pushed_end && !timer_set) {
             timer_set = true;
             // The next heartbeat's permit is as good an occasion, and wakes nobody up by itself: the timer is for when none comes.
@@ -280,20 +271,16 @@ struct Gate::Impl {
     }
 
     bool stands() {
-        auto const count4 =
-            static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6 && !a.mac; }));
+        auto const count4 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6 && !a.mac; }));
         auto const count6 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return a.v6; }));
-        if (control.rules(NFPROTO_INET, options.table) !=
-            gate::main_inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules))
-            return false;
+        if (control.rules(NFPROTO_INET, options.table) != gate::main_inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules)) return false;
         if (control.rules(NFPROTO_ARP, options.table) != gate::main_arp_rules) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster4") != count4) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster6") != count6) return false;
         if (control.elements(NFPROTO_ARP, options.table, "cluster4") != count4) return false;
         int const macs = static_cast<int>(cluster.size()) - count4 - count6;
         if (egress && macs > 0 && control.elements(NFPROTO_NETDEV, options.table, "clustermac") != macs) return false;
-        int const wanted =
-            (gate::egress_rules_per_interface + (macs > 0 ? gate::mac_rules_per_interface : 0)) * static_cast<int>(hooked.size());
+        int const wanted = (gate::egress_rules_per_interface + (macs > 0 ? gate::mac_rules_per_interface : 0)) * static_cast<int>(hooked.size());
         return !egress || control.rules(NFPROTO_NETDEV, options.table) == wanted;
     }
 
@@ -306,11 +293,9 @@ struct Gate::Impl {
         restored_at = now;
         reason = "another program removed its nftables rules";
         state = State::restoring;
-        tell(
-            fmt::format("another program removed the nftables rules that block cluster addresses (table {}). The rules are being "
-                        "restored (occurrence {}). "
-                        "Check whether something runs `nft flush ruleset`, as Debian's nftables.service does at each reload",
-                        options.table, restored));
+        tell(fmt::format("another program removed the nftables rules that block cluster addresses (table {}). The rules are being restored (occurrence {}). "
+                         "Check whether something runs `nft flush ruleset`, as Debian's nftables.service does at each reload",
+                         options.table, restored));
         if (in_a_row <= 5)
             start_run(Part::sets);
         else
@@ -319,15 +304,11 @@ struct Gate::Impl {
 
     std::string ruleset(Part of) const {
         switch (of) {
-            case Part::sets:
-                return gate::sets_ruleset(ruleset_input(), egress);
-            case Part::main:
-                return gate::only_if_tables_exist(options.table) + gate::main_ruleset(ruleset_input());
-            case Part::no_egress:
-                return gate::removal(options.table, {"netdev"});
-            case Part::egress:
-            case Part::egress_anew:
-                break;
+        case Part::sets: return gate::sets_ruleset(ruleset_input(), egress);
+        case Part::main: return gate::only_if_tables_exist(options.table) + gate::main_ruleset(ruleset_input());
+        case Part::no_egress: return gate::removal(options.table, {"netdev"});
+        case Part::egress:
+        case Part::egress_anew: break;
         }
         return gate::only_if_tables_exist(options.table) + gate::egress_ruleset(ruleset_input(), of == Part::egress_anew);
     }
@@ -335,10 +316,7 @@ struct Gate::Impl {
     void start_run(Part next) {
         if (next == Part::egress) hooked = options.interfaces;
         if (next == Part::egress_anew) hooked = those_that_exist(options.interfaces);
-        if (next == Part::egress_anew && hooked.size() < options.interfaces.size())
-            tell(
-                "address announcements (ARP and IPv6 neighbour advertisements) are not filtered on interfaces that do not exist "
-                "yet");
+        if (next == Part::egress_anew && hooked.size() < options.interfaces.size()) tell("address announcements (ARP and IPv6 neighbour advertisements) are not filtered on interfaces that do not exist yet");
         if (next == Part::egress_anew && hooked.empty()) next = Part::no_egress;
         if (next == Part::no_egress) hooked.clear();
         part = next;
@@ -349,8 +327,8 @@ struct Gate::Impl {
         run_deadline = loop.at(boot_now() + options.nft_deadline * (nft_is_slow ? slow_nft_factor : 1), [this] { run_ended(); });
     }
 
-    // Sets, then their elements, then the rules: at no moment is anything closed that may be open. The elements never come from
-    // nft: one that was frozen would set them up with a time that has passed.
+    // Sets, then their elements, then the rules: at no moment is anything closed that may be open. The elements never come from nft:
+    // one that was frozen would set them up with a time that has passed.
     void run_ended() {
         if (!run.running()) return;
         retire(run_watch);
@@ -360,8 +338,7 @@ struct Gate::Impl {
         auto const result = run.finish();
         if (result && state == State::unavailable) state = State::restoring;
         push();  // also where it failed: what stood before stands, and stops what isn't renewed
-        if (!result && part != Part::sets &&
-            control.rules(NFPROTO_INET, options.table) < 0) {  // They were removed again meanwhile.
+        if (!result && part != Part::sets && control.rules(NFPROTO_INET, options.table) < 0) {  // They were removed again meanwhile.
             state = State::active;
             return restore();
         }
@@ -399,8 +376,7 @@ struct Gate::Impl {
     void failed(std::string const& why) {
         if (!open_error.empty()) return install_later();
         reason = why;
-        tell(fmt::format("cannot restore the nftables rules that block cluster addresses: {}. Retrying in {} ms", why,
-                         to_ms(retry)));
+        tell(fmt::format("cannot restore the nftables rules that block cluster addresses: {}. Retrying in {} ms", why, to_ms(retry)));
         retry_later();
     }
 
@@ -418,19 +394,13 @@ struct Gate::Impl {
         bool const complete = events.notices([&](gate::Netlink::Notice const& notice) {
             if (notice.table != options.table) return;
             switch (notice.type) {
-                case NFT_MSG_DELTABLE:
-                case NFT_MSG_DELCHAIN:
-                case NFT_MSG_DELRULE:
-                case NFT_MSG_DELSET:
-                case NFT_MSG_NEWRULE:
+                case NFT_MSG_DELTABLE: case NFT_MSG_DELCHAIN: case NFT_MSG_DELRULE: case NFT_MSG_DELSET: case NFT_MSG_NEWRULE:
                     touched = true;
                     break;
-                case NFT_MSG_NEWSETELEM:
-                case NFT_MSG_DELSETELEM:
+                case NFT_MSG_NEWSETELEM: case NFT_MSG_DELSETELEM:
                     touched = touched || notice.set.starts_with("cluster");
                     break;
-                default:
-                    break;
+                default: break;
             }
         });
         if (complete && !touched) return;
@@ -452,16 +422,13 @@ struct Gate::Impl {
 
     Result<Done> unavailable(std::string const& why) {
         state = State::unavailable;
-        reason = fmt::format(
-            "no address firewall (nftables): {}. Run clusterd as root (CAP_NET_ADMIN) on a kernel with nftables. Without the "
-            "address firewall, "
-            "the permit to run resources must last at least 3 s",
-            why);
+        reason = fmt::format("no address firewall (nftables): {}. Run clusterd as root (CAP_NET_ADMIN) on a kernel with nftables. Without the address firewall, "
+                             "the permit to run resources must last at least 3 s", why);
         return Error{reason};
     }
 
-    // A dead worker's: of use at once, since its permit doesn't wait for nft. They may be of an older version of ours, so they are
-    // put right all the same, in the background.
+    // A dead worker's: of use at once, since its permit doesn't wait for nft. They may be of an older version of ours, so they are put
+    // right all the same, in the background.
     Result<Done> open_what_stands() {
         reason.clear();
         event_watch = loop.on_readable(events.fd(), [this] { noticed(); });
@@ -485,7 +452,8 @@ struct Gate::Impl {
             options.table.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != std::string::npos)
             return unavailable(fmt::format("table name \"{}\" may contain only letters, digits and _", options.table));
         for (auto const& interface : options.interfaces)
-            if (!fits_into_a_ruleset(interface)) return unavailable(fmt::format("\"{}\" is not a valid interface name", interface));
+            if (!fits_into_a_ruleset(interface))
+                return unavailable(fmt::format("\"{}\" is not a valid interface name", interface));
         // The listener first: what happens to the tables from their first moment on is seen.
         if (auto opened = events.open(true); !opened) return unavailable(opened.error());
         for (gate::Netlink* const socket : {&control, &renewer->socket})
@@ -515,10 +483,7 @@ struct Gate::Impl {
                 (void)run_now(gate::removal(options.table, {"netdev"}));
                 hookable = hooked.empty();  // else it was refused where they are
                 hooked.clear();
-                tell(
-                    "the kernel cannot filter address announcements, so only clusterd itself stops the announcements when the "
-                    "permit to run resources expires: " +
-                    done.error());
+                tell("the kernel cannot filter address announcements, so only clusterd itself stops the announcements when the permit to run resources expires: " + done.error());
             }
         }
         event_watch = loop.on_readable(events.fd(), [this] { noticed(); });
@@ -533,15 +498,14 @@ struct Gate::Impl {
     void add_interfaces(std::vector<std::string> const& interfaces) {
         auto const before = options.interfaces.size();
         for (auto const& interface : interfaces)
-            if (fits_into_a_ruleset(interface) &&
-                std::find(options.interfaces.begin(), options.interfaces.end(), interface) == options.interfaces.end())
-                options.interfaces.push_back(interface);
+            if (fits_into_a_ruleset(interface) && std::find(options.interfaces.begin(), options.interfaces.end(), interface) == options.interfaces.end()) options.interfaces.push_back(interface);
         if (options.interfaces.size() == before || !usable()) return;
         egress = true;
         if (state == State::restoring) return;  // what runs, or will, ends with a look at all that is wanted
         state = State::restoring;
         start_run(Part::sets);
     }
+
 
     Result<Done> set_addresses(std::vector<std::string> const& addresses) {
         std::set<Address> wanted;
@@ -579,9 +543,7 @@ struct Gate::Impl {
 
     // An address is online on an interface that wasn't there when the chains were made.
     void hook_what_has_come() {
-        if (state != State::active || !hookable || hooked.size() >= options.interfaces.size() ||
-            those_that_exist(options.interfaces).size() <= hooked.size())
-            return;
+        if (state != State::active || !hookable || hooked.size() >= options.interfaces.size() || those_that_exist(options.interfaces).size() <= hooked.size()) return;
         egress = true;
         state = State::restoring;
         start_run(Part::sets);
@@ -595,8 +557,7 @@ struct Gate::Impl {
             return;
         }
         served_with_mac.erase(given);
-        bool const in_use = std::any_of(served_with_mac.begin(), served_with_mac.end(),
-                                        [&](auto const& other) { return split_off_mac(other).mac == mac; });
+        bool const in_use = std::any_of(served_with_mac.begin(), served_with_mac.end(), [&](auto const& other) { return split_off_mac(other).mac == mac; });
         if (in_use || !allowed.erase(mac) || !usable()) return;
         std::vector<ElementChange> changes;
         add_change(changes, "allowed", mac, false, 0);
@@ -618,9 +579,7 @@ struct Gate::Impl {
             return Done{};
         }
         // A zone that is no longer configured does not keep the address open.
-        std::erase_if(allowed_zones[*address], [&](std::string const& zone) {
-            return zone == zone_of(text) || !link_local.contains({to_text(*address), zone});
-        });
+        std::erase_if(allowed_zones[*address], [&](std::string const& zone) { return zone == zone_of(text) || !link_local.contains({to_text(*address), zone}); });
         if (allowed_zones[*address].empty() && allowed.erase(*address)) close_unwanted(*address);
         return Done{};
     }
@@ -634,8 +593,7 @@ struct Gate::Impl {
     void disallow_all() {
         allowed.merge(std::exchange(finishing, {}));
         std::vector<ElementChange> changes;
-        for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed)
-            add_change(changes, "allowed", address, false, 0);
+        for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed) add_change(changes, "allowed", address, false, 0);
         allowed.clear();
         allowed_zones.clear();
         served_with_mac.clear();
@@ -646,58 +604,24 @@ struct Gate::Impl {
 Gate::Gate(Loop& loop, GateOptions options) : impl_(std::make_unique<Impl>(loop, std::move(options))) {}
 Gate::~Gate() {
     if (impl_->run.running()) (void)impl_->run.finish();  // before the tables go: it would make them anew
-    if (impl_->options.remove_on_close && impl_->usable())
-        (void)impl_->run_now(gate::removal(impl_->options.table, {"inet", "arp"}) +
-                             (impl_->egress ? gate::removal(impl_->options.table, {"netdev"}) : ""));
+    if (impl_->options.remove_on_close && impl_->usable()) (void)impl_->run_now(gate::removal(impl_->options.table, {"inet", "arp"}) + (impl_->egress ? gate::removal(impl_->options.table, {"netdev"}) : ""));
 }
 
-Result<Done> Gate::open() {
-    return impl_->open();
-}
-void Gate::on_late_installation(std::function<void()> installed) {
-    impl_->installed_late = std::move(installed);
-}
-void Gate::add_interfaces(std::vector<std::string> const& interfaces) {
-    impl_->add_interfaces(interfaces);
-}
-Result<Done> Gate::set_addresses(std::vector<std::string> const& addresses) {
-    return impl_->set_addresses(addresses);
-}
-Result<Done> Gate::allow(std::string const& address) {
-    return impl_->change_allowed(address, true);
-}
-Result<Done> Gate::disallow(std::string const& address) {
-    return impl_->change_allowed(address, false);
-}
-void Gate::disallow_all() {
-    impl_->disallow_all();
-}
-void Gate::set_finishing(std::string const& address, bool finishing) {
-    impl_->set_finishing(address, finishing);
-}
-void Gate::permit(Instant end) {
-    impl_->permit(end);
-}
-void Gate::set_renewal_interval(Duration interval) {
-    impl_->options.renew_every = interval;
-}
-void Gate::set_margin(Duration margin) {
-    impl_->renewer->margin = impl_->options.margin = margin;
-}
-Gate::State Gate::state() const {
-    return impl_->open_error.empty() ? impl_->state : State::unavailable;
-}
-std::string const& Gate::reason() const {
-    return impl_->open_error.empty() ? impl_->reason : impl_->open_error;
-}
-std::uint64_t Gate::times_restored() const {
-    return impl_->restored;
-}
-std::uint64_t Gate::renewals() const {
-    return impl_->batches;
-}
-bool Gate::announcements_gated() const {
-    return impl_->egress;
-}
+Result<Done> Gate::open() { return impl_->open(); }
+void Gate::on_late_installation(std::function<void()> installed) { impl_->installed_late = std::move(installed); }
+void Gate::add_interfaces(std::vector<std::string> const& interfaces) { impl_->add_interfaces(interfaces); }
+Result<Done> Gate::set_addresses(std::vector<std::string> const& addresses) { return impl_->set_addresses(addresses); }
+Result<Done> Gate::allow(std::string const& address) { return impl_->change_allowed(address, true); }
+Result<Done> Gate::disallow(std::string const& address) { return impl_->change_allowed(address, false); }
+void Gate::disallow_all() { impl_->disallow_all(); }
+void Gate::set_finishing(std::string const& address, bool finishing) { impl_->set_finishing(address, finishing); }
+void Gate::permit(Instant end) { impl_->permit(end); }
+void Gate::set_renewal_interval(Duration interval) { impl_->options.renew_every = interval; }
+void Gate::set_margin(Duration margin) { impl_->renewer->margin = impl_->options.margin = margin; }
+Gate::State Gate::state() const { return impl_->open_error.empty() ? impl_->state : State::unavailable; }
+std::string const& Gate::reason() const { return impl_->open_error.empty() ? impl_->reason : impl_->open_error; }
+std::uint64_t Gate::times_restored() const { return impl_->restored; }
+std::uint64_t Gate::renewals() const { return impl_->batches; }
+bool Gate::announcements_gated() const { return impl_->egress; }
 
 }  // namespace clusterd

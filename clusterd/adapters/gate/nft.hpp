@@ -15,10 +15,10 @@ namespace clusterd::gate {
 
 struct RulesetInput {
     std::string table;
-    std::vector<std::string> v4, v6;                                // all cluster addresses
-    std::vector<std::string> interfaces;                            // egress_ruleset only
+    std::vector<std::string> v4, v6;      // all cluster addresses
+    std::vector<std::string> interfaces;  // egress_ruleset only
     std::set<std::pair<std::string, std::string>> link_local = {};  // address and interface; on other interfaces they are not ours
-    std::vector<std::string> macs = {};                             // virtual MAC addresses, as numbers: 0x00005e000133
+    std::vector<std::string> macs = {};  // virtual MAC addresses, as numbers: 0x00005e000133
 };
 // Sets up, or puts right, the tables in one transaction. Allowed elements that stand keep their timeouts, and none are added: a
 // ruleset that reaches the kernel late (we were frozen) must not open anything.
@@ -34,7 +34,7 @@ std::string only_if_tables_exist(std::string const& table);
 std::string removal(std::string const& table, std::initializer_list<char const*> families);
 inline constexpr int main_inet_rules = 35, main_arp_rules = 1, egress_rules_per_interface = 2;
 inline constexpr int mac_rules_per_interface = 2;  // in addition, if there are virtual MAC addresses
-inline constexpr int link_local_inet_rules = 2;    // in addition, if there are link-local addresses
+inline constexpr int link_local_inet_rules = 2;   // in addition, if there are link-local addresses
 
 // Started, then waited for (by its pidfd) or killed, at the latest with this object. Its output is kept for the message.
 class NftRun {

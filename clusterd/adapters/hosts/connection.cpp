@@ -18,8 +18,8 @@ using std::chrono::seconds;
 
 constexpr Duration grace = seconds(1);  // a driver that keeps its deadline answers within it
 constexpr Duration ping_pace = seconds(10), pong_wait = seconds(10);
-constexpr Duration late = milliseconds(500);   // a timer so late: it was we who stood still
-constexpr Duration quick = seconds(2);         // a host that ends so soon is started again more slowly
+constexpr Duration late = milliseconds(500);  // a timer so late: it was we who stood still
+constexpr Duration quick = seconds(2);        // a host that ends so soon is started again more slowly
 constexpr std::size_t max_queued = 64u << 20;  // a configuration of thousands of resources is told in one go
 
 Duration pause_after(int quick_ends) {
@@ -147,8 +147,7 @@ void Connection::write_queued() {
 }
 
 void Connection::readable() {
-    static thread_local auto const buffer =
-        std::make_unique_for_overwrite<char[]>(host::max_frame);  // only pages that a frame reaches take memory
+    static thread_local auto const buffer = std::make_unique_for_overwrite<char[]>(host::max_frame);  // only pages that a frame reaches take memory
     Instant const until = loop_.now().mono + milliseconds(2);
     for (int i = 0; i < 64 && connected() && (i == 0 || loop_.now().mono < until); ++i) {  // then others have their turn
         iovec part{buffer.get(), host::max_frame};
@@ -167,8 +166,7 @@ void Connection::readable() {
 }
 
 void Connection::one_frame(std::string_view frame, bool whole) {
-    auto message =
-        whole ? host::decode(frame) : Result<host::Message>(Error{"a message from the cluster-agent process is too long"});
+    auto message = whole ? host::decode(frame) : Result<host::Message>(Error{"a message from the cluster-agent process is too long"});
     if (!message) {
         fmt::print(stderr, "cluster-agent process {}: {}\n", name_, message.error());
         return;
@@ -224,14 +222,11 @@ void Connection::awaits(std::uint64_t ticket, InFlight action) {
     Instant const end = loop_.now().mono + action.timeout;
     if (auto const those = of_resource_.find(action.resource); those != of_resource_.end())
         for (std::uint64_t const t : those->second)
-            if (InFlight& after = in_flight_.at(t); after.kind != ActionKind::kill)
-                set_deadline(t, after, std::max(after.deadline, end + after.timeout + grace));
+            if (InFlight& after = in_flight_.at(t); after.kind != ActionKind::kill) set_deadline(t, after, std::max(after.deadline, end + after.timeout + grace));
     action.deadline = end + grace;
     action.sent = true;
-    if (auto const known = in_flight_.find(ticket); known != in_flight_.end())
-        set_deadline(ticket, known->second, action.deadline);
-    else
-        put(ticket, std::move(action));
+    if (auto const known = in_flight_.find(ticket); known != in_flight_.end()) set_deadline(ticket, known->second, action.deadline);
+    else put(ticket, std::move(action));
     arm();
 }
 
@@ -259,8 +254,7 @@ void Connection::look_if_gone() {
     char byte = 0;
     if (!connected()) return;
     ssize_t const n = recv(fd_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
-        lost(fmt::format("cluster-agent process {} exited unexpectedly", name_));
+    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) lost(fmt::format("cluster-agent process {} exited unexpectedly", name_));
 }
 
 void Connection::end_pause() {
@@ -368,8 +362,8 @@ void Connection::look_at_deadlines(Instant now) {
         for (auto const& [t, late] : in_flight_)
             if (late.sent && late.deadline <= now) overdue_.push_back(late.resource);
         hung(fmt::format("cluster-agent process {} was killed: {} of {} did not return in {:.3g}s", name_,
-                         is_copy_call(action.kind) ? "a replication step" : names[static_cast<std::size_t>(action.kind)],
-                         action.resource, std::chrono::duration<double>(action.timeout + grace).count()));
+                         is_copy_call(action.kind) ? "a replication step" : names[static_cast<std::size_t>(action.kind)], action.resource,
+                         std::chrono::duration<double>(action.timeout + grace).count()));
         return;
     }
     if (pong_by_ <= now) {

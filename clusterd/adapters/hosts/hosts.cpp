@@ -2,16 +2,16 @@
 #include "clusterd/adapters/hosts/hosts.hpp"
 
 #include "clusterd/adapters/hosts/resource_context.hpp"
-#include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/core/model/change.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
 #include "clusterd/adapters/hosts/lack_of_space.hpp"
-#include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
+#include "config/attributes.hpp"
 #include "config/resource_types/reservation_key.hpp"
-#include "config/text/values.hpp"
 #include "config/types.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 
@@ -48,11 +48,8 @@ std::string checks_host(ResourceSpec const& r) {
     return r.isolate ? "r-" + r.name : "checks";
 }
 
-// Its stop is asked of somebody who goes on whatever becomes of the host, and leaves no program of its own behind: it may be asked
-// for twice.
-bool may_be_stopped_again(ResourceSpec const& r) {
-    return descriptor_of(r).may_repeat_stop != nullptr && descriptor_of(r).may_repeat_stop(r);
-}
+// Its stop is asked of somebody who goes on whatever becomes of the host, and leaves no program of its own behind: it may be asked for twice.
+bool may_be_stopped_again(ResourceSpec const& r) { return descriptor_of(r).may_repeat_stop != nullptr && descriptor_of(r).may_repeat_stop(r); }
 
 // For each process that is ready once a port answers: the addresses of its group, on which the server may listen.
 std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
@@ -71,9 +68,7 @@ std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
 }
 
 event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
-    return {std::move(resource), action,     s.state,        s.message,
-            s.restart_here,      s.obstacle, s.intervention, names_lack_of_space(s.message),
-            s.needs_repair};
+    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle, s.intervention, names_lack_of_space(s.message), s.needs_repair};
 }
 
 }  // namespace
@@ -123,9 +118,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         return it != r.attributes.end() && it->second == "reservation";
     }
 
-    // An ip-address driver is told how long permits last where its address is to have a lifetime
-    // (resources/network/ip_address.hpp), that of a reserved disk in whose name (resources/storage/disk.cpp). Drivers and checks
-    // get the interface of this node only.
+    // An ip-address driver is told how long permits last where its address is to have a lifetime (resources/network/ip_address.hpp), that of a reserved disk in
+    // whose name (resources/storage/disk.cpp). Drivers and checks get the interface of this node only.
     host::Configure told(ResourceSpec r) const {
         if (reserves(r)) {
             r.attributes["key"] = fmt::format("{:016x}", reservation_key);
@@ -141,8 +135,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             r.attributes["peer"] = peer;
         }
         for (Attribute const& row : descriptor_of(r).attributes)
-            if (row.on_change == OnChange::skip_driver && r.attributes.contains(std::string(row.name)))
-                r.attributes.erase(std::string(row.name));
+            if (row.on_change == OnChange::skip_driver && r.attributes.contains(std::string(row.name))) r.attributes.erase(std::string(row.name));
         if (descriptor_of(r).needs_node_name) r.attributes["node"] = node;
         if (descriptor_of(r).traits.floating_address && lifetimes()) {
             r.attributes["permit"] = format_duration(permit_length);
@@ -158,8 +151,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         for (HealthSpec& check : r.health) check.attributes["tells-activity"] = "yes";
         choose_values_of_node(r, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
-            if (descriptor_of(check).agent_reads_start_period)
-                check.attributes["start-period"] = format_duration(check.start_period);
+            if (descriptor_of(check).agent_reads_start_period) check.attributes["start-period"] = format_duration(check.start_period);
         return {std::move(r)};
     }
 
@@ -277,8 +269,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             holder.type = "group";
             for (GroupCheckSpec const& check : g.checks) holder.health.push_back(check.health);
             needed.insert(group_checks_host);
-            if (auto const old = before.extract(g.name); !old || old.mapped() != holder)
-                start_group_checks(connection(group_checks_host), holder);
+            if (auto const old = before.extract(g.name); !old || old.mapped() != holder) start_group_checks(connection(group_checks_host), holder);
         }
         for (auto const& [group, holder] : before) forget(group, group_checks_host);
     }
@@ -290,8 +281,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     void send_hooks(Connection& c) {
         for (std::uint64_t const ticket : std::exchange(running_hooks, {}))
             loop.post([self = weak_from_this(), ticket] {
-                if (auto const impl = self.lock())
-                    impl->hook_ended({ticket, "the hook was interrupted, because its cluster-agent process was killed", true});
+                if (auto const impl = self.lock()) impl->hook_ended({ticket, "the hook was interrupted, because its cluster-agent process was killed", true});
             });
         for (auto const& [ticket, hook] : std::exchange(unsent_hooks, {})) running_hooks.insert(ticket), c.send(hook);
     }
@@ -322,15 +312,12 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         } else if (auto* told = std::get_if<host::Alerted>(&message)) {
             if (c.name() == hooks_host) {
                 if (running_hooks.erase(told->ticket) > 0) hook_ended({told->ticket, told->error, false});
-            } else if (alerts.erase(told->ticket) > 0 && alerted)
-                alerted(*told);
+            } else if (alerts.erase(told->ticket) > 0 && alerted) alerted(*told);
         } else if (auto* health = std::get_if<host::HealthSeen>(&message)) {
             auto const it = resources.find(health->resource);
             if (c.name() == group_checks_host) {
-                if (!group_checks.contains(health->resource))
-                    return c.send(host::Forget{health->resource});  // of a worker before this one
-            } else if (it == resources.end() || !it->second.checked || health->check >= it->second.spec->health.size())
-                return;
+                if (!group_checks.contains(health->resource)) return c.send(host::Forget{health->resource});  // of a worker before this one
+            } else if (it == resources.end() || !it->second.checked || health->check >= it->second.spec->health.size()) return;
             bool const lacks_space = names_lack_of_space(health->message);
             deliver(event::HealthResult{health->resource, static_cast<int>(health->check), health->result, health->latency,
                                         std::move(health->message), health->activity, lacks_space});
@@ -343,9 +330,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         end_later_if_unneeded(c);
         if (was.kind == ActionKind::start) c.announcing_until = loop.now().mono + announcing;
         if (was.kind == ActionKind::prepare) return;
-        if (is_copy_call(was.kind))
-            return deliver(
-                event::CopyCallEnded{was.resource, was.action, done.outcome.state == ResourceState::online, done.outcome.message});
+        if (is_copy_call(was.kind)) return deliver(event::CopyCallEnded{was.resource, was.action, done.outcome.state == ResourceState::online, done.outcome.message});
         auto const it = resources.find(was.resource);
         bool const news = it == resources.end() || it->second.known != done.outcome;
         if (it != resources.end()) it->second.known = done.outcome;
@@ -367,17 +352,17 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         auto const it = find_and_catch_up(a.resource);
         // It isn't to blame, and what it ends gently would be killed now: the next host goes on with it, in the time that is left.
         Duration const left = a.deadline - loop.now().mono - worth_another_host;
-        if (it != resources.end() && a.kind == ActionKind::stop && a.action != 0 && !a.again && left > Duration{0} &&
-            !hanging.contains(a.resource) && may_be_stopped_again(*it->second.spec)) {
+        if (it != resources.end() && a.kind == ActionKind::stop && a.action != 0 && !a.again && left > Duration{0} && !hanging.contains(a.resource) && may_be_stopped_again(*it->second.spec)) {
             c.ask(++last_ticket, {a.resource, a.kind, a.action, left, {}, false, true, false, a.patient, a.needs_progress});
             return;
         }
-        if (it != resources.end()) it->second.known = host::State{ResourceState::unknown, why, true};
+        if (it != resources.end())
+            it->second.known = host::State{ResourceState::unknown, why, true};
         deliver(event::ResourceChanged{a.resource, a.action, ResourceState::unknown, why, true});
     }
 
-    // Another host takes the place of one that can't be killed. Of what hangs in the old one nothing is asked until that has ended:
-    // what was begun there could still come about, and to ask again would make the next one hang.
+    // Another host takes the place of one that can't be killed. Of what hangs in the old one nothing is asked until that has ended: what was begun
+    // there could still come about, and to ask again would make the next one hang.
     void left_hanging(std::string const& host_name, std::vector<std::string> const& in, std::string const& why) {
         if (host_name.starts_with("r-")) return;  // has no other in its place
         for (std::string const& resource : in) hanging[resource] = {host_name, why};
@@ -436,8 +421,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (unit_rules.contains(name) && rules_before.at(name) != unit_rules.at(name)) return true;
             auto const was = addresses_before.find(name);
             auto const is = ready_addresses.find(name);
-            if (was == addresses_before.end() || is == ready_addresses.end())
-                return was != addresses_before.end() || is != ready_addresses.end();
+            if (was == addresses_before.end() || is == ready_addresses.end()) return was != addresses_before.end() || is != ready_addresses.end();
             return was->second != is->second;
         };
         std::unordered_map<std::string_view, ResourceSpec const*> wanted(resources.size());
@@ -456,8 +440,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         }
         for (auto it = resources.begin(); it != resources.end();) {
             if (auto const same = wanted.find(it->first); same != wanted.end()) {
-                if (*it->second.spec == *same->second && !other_addresses(it->first))
-                    it->second.spec = same->second, wanted.erase(same);
+                if (*it->second.spec == *same->second && !other_addresses(it->first)) it->second.spec = same->second, wanted.erase(same);
                 ++it;
                 continue;
             }
@@ -528,11 +511,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         }
         if (auto const h = hanging.find(a.resource); h != hanging.end()) {
             if (a.kind != ActionKind::prepare)
-                tell_later(
-                    event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
-                                           fmt::format("{}. The state of {} will be checked when the killed process has exited",
-                                                       h->second.why, a.resource),
-                                           true});
+                tell_later(event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
+                                                  fmt::format("{}. The state of {} will be checked when the killed process has exited", h->second.why, a.resource), true});
             return;
         }
         Connection& c = connection(drivers_host(*it->second.spec));
@@ -562,8 +542,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         told_at = now;
         std::set<std::string> listening;
         for (Resource const* r : by_permit)
-            if (r->known && r->known->state == ResourceState::online && (reserves(*r->spec) || lifetimes()))
-                listening.insert(drivers_host(*r->spec));
+            if (r->known && r->known->state == ResourceState::online && (reserves(*r->spec) || lifetimes())) listening.insert(drivers_host(*r->spec));
         for (auto const& [name, c] : connections)
             if (c->announcing_until > now || listening.contains(name)) c->send(host::Permit{p.end});
     }
@@ -629,8 +608,7 @@ void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
 }
 void Hosts::look(std::string const& resource, InspectionRequest request) {
     auto const it = impl_->find_and_catch_up(resource);
-    if (it != impl_->resources.end())
-        impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
+    if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
 }
 void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {
     impl_->stray = std::move(stray);
@@ -653,10 +631,8 @@ void Hosts::on_alerted(std::function<void(host::Alerted const&)> alerted) {
 std::uint64_t Hosts::run_hook(host::Hook hook) {
     Connection& c = impl_->connection(hooks_host);
     std::uint64_t const ticket = hook.ticket = ++impl_->last_ticket;
-    if (c.connected())
-        impl_->running_hooks.insert(ticket), c.send(hook);
-    else
-        impl_->unsent_hooks.emplace(ticket, std::move(hook)), c.open();
+    if (c.connected()) impl_->running_hooks.insert(ticket), c.send(hook);
+    else impl_->unsent_hooks.emplace(ticket, std::move(hook)), c.open();
     return ticket;
 }
 bool Hosts::cancel_hook(std::uint64_t ticket) {

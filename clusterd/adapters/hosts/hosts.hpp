@@ -3,15 +3,12 @@
 //
 // Called by the shell on the loop's thread; never blocks (starting and killing hosts waits for the guard on a thread of its own).
 //   * Resource drivers run in host "drivers", checks in "checks", both of an isolated resource in "r-NAME".
-//   * A group's own checks always run, in the host "group-checks". That host knows them as the checks of a resource with the
-//   group's name.
-//   * Every ResourceAction but `prepare` is answered by exactly one ResourceChanged (or CopyCallEnded) of its number: also where
-//   its host dies, or is
+//   * A group's own checks always run, in the host "group-checks". That host knows them as the checks of a resource with the group's name.
+//   * Every ResourceAction but `prepare` is answered by exactly one ResourceChanged (or CopyCallEnded) of its number: also where its host dies, or is
 //     killed because the action didn't return within its timeout + 1 s (state unknown: it is found out again by a probe).
 //   * A host that ended is started again at once. What its drivers watched is probed again; a difference is told, unasked
 //     (action 0). Checks go on.
-//   * One that can't even be killed, since a driver in it waits in the kernel, is followed by another one all the same, unless it
-//   is a
+//   * One that can't even be killed, since a driver in it waits in the kernel, is followed by another one all the same, unless it is a
 //     resource's own. What is asked of the resource that hangs there is answered with unknown until that process has ended.
 //   * A worker that follows a dead one meets running hosts: an action that is still under way there is awaited, its end told
 //   unasked.
@@ -58,8 +55,7 @@ public:
     void announce(std::string const& resource, int times);
     // What the other node's interfaces say of an address means nothing to who asks ahead whether it is free.
     void peer_macs(std::vector<std::array<std::uint8_t, 6>> macs);
-    // What keeps it from being started on this node: answered by `looked`, which is called on the loop's thread; maybe never, where
-    // the look hangs.
+    // What keeps it from being started on this node: answered by `looked`, which is called on the loop's thread; maybe never, where the look hangs.
     void look(std::string const& resource, InspectionRequest request);
     void on_looked(std::function<void(std::string const& resource, Inspection found)> looked);
     // A driver has found its resource on this node although the cluster has not started it here.
@@ -70,8 +66,7 @@ public:
     void on_alerted(std::function<void(host::Alerted const&)> alerted);
     // Runs a hook in the host "hooks", and returns the ticket with which its end is reported. A hook is never sent twice.
     std::uint64_t run_hook(host::Hook hook);
-    bool cancel_hook(
-        std::uint64_t ticket);  // True if the hook had not been sent yet. Then it never runs, and its end is not reported.
+    bool cancel_hook(std::uint64_t ticket);  // True if the hook had not been sent yet. Then it never runs, and its end is not reported.
     struct HookResult {
         std::uint64_t ticket = 0;
         std::string error;         // It is empty after a success.

@@ -22,13 +22,7 @@ bool needs_another(Decision const& d, Decision const& before) {
 }  // namespace
 
 Replication::Replication(StoreId store, DecisionPtr stored, Terms terms)
-    : store_(store),
-      stored_(stored),
-      acting_(stored),
-      durable_(terms),
-      asked_terms_(terms),
-      to_store_(stored),
-      asked_(id_of(stored)) {}
+    : store_(store), stored_(stored), acting_(stored), durable_(terms), asked_terms_(terms), to_store_(stored), asked_(id_of(stored)) {}
 
 // ---- storing --------------------------------------------------------------------------------------------------------------------
 
@@ -37,8 +31,7 @@ void Replication::persist_what_is_owed(Now now, Membership const& membership, Ef
     Terms const& wanted = membership.wanted_terms();
     // A decision is stored only while this node is a member of its term: whoever leads a later one has learned, or will learn,
     // what is stored here, and must not miss anything.
-    if (id_of(to_store_) != asked_ && to_store_->id.term != membership.term())
-        to_store_ = tickets_.empty() ? stored_ : tickets_.back().decision;
+    if (id_of(to_store_) != asked_ && to_store_->id.term != membership.term()) to_store_ = tickets_.empty() ? stored_ : tickets_.back().decision;
     bool const tries = (failing_since_ != forever || to_prove_) && tickets_.empty();  // also with nothing owed: can it store again?
     if (wanted == asked_terms_ && id_of(to_store_) == asked_ && !tries) return;
     retry_at_ = forever;
@@ -75,8 +68,7 @@ bool Replication::on_persisted(Now now, event::Persisted const& e, Effects& out)
     return true;
 }
 
-// ---- the leader
-// ------------------------------------------------------------------------------------------------------------------
+// ---- the leader ------------------------------------------------------------------------------------------------------------------
 
 // Another term, or the same one in another way: whatever was under way is void, and the newest decision has to be learned.
 void Replication::follow_membership(Membership& membership) {
@@ -100,9 +92,7 @@ void Replication::follow_membership(Membership& membership) {
 }
 
 // May come before the grant that makes this node the leader: kept until then.
-void Replication::on_sync(Now, sync::FollowerState const& m, Membership const&, Effects&) {
-    follower_ = m;
-}
+void Replication::on_sync(Now, sync::FollowerState const& m, Membership const&, Effects&) { follower_ = m; }
 
 void Replication::learn_from_follower(Membership const& membership) {
     if (membership.role() != Role::joined || leading_ == 0 || learned_ || follower_.term != leading_) return;
@@ -122,16 +112,14 @@ void Replication::on_loaded(Now now, event::DiskDecisionsLoaded const& e, Member
         return;
     }
     vetted_ = std::max(vetted_, id_of(e.newest));
-    if (stored_ && e.newest && e.newest->id > id_of(found_) && e.newest->cluster == stored_->cluster &&
-        e.newest->config->spec.has_marker) {
+    if (stored_ && e.newest && e.newest->id > id_of(found_) && e.newest->cluster == stored_->cluster && e.newest->config->spec.has_marker) {
         found_ = e.newest;
         found_takes_vote_ = takes_vote_of(*found_, membership.self());
     }
     if (membership.role() == Role::seeking && stored_ && stored_->config->spec.has_marker) blocked_ = {};
     if (has_lost_vote() && !membership.forced()) return;
     if (membership.role() != Role::alone || leading_ == 0 || learned_) return;
-    if (e.newest && e.newest->id.term > leading_ &&
-        !membership.forced()) {  // the peer has decided since: the next cycle shows its claim, and ends this one's
+    if (e.newest && e.newest->id.term > leading_ && !membership.forced()) {  // the peer has decided since: the next cycle shows its claim, and ends this one's
         load_after_ = now.mono + disk_retry;
         blocked_ = reasons::decision_superseded();
         return;
@@ -167,24 +155,20 @@ void Replication::propose(DecisionPtr decision) {
     to_store_ = std::move(decision);
 }
 
-// Alone: the disk is the second store. What an operator's force committed without it follows once it is back: else it is lost with
-// this node, and the peer and the disk go on from what was before. Joined, in a cluster's first decision: the disk has to know that
-// there is one. What is handed down may be of an earlier term. It isn't committed by that: it is only where the next leader looks.
+// Alone: the disk is the second store. What an operator's force committed without it follows once it is back: else it is lost with this node, and the peer and the disk go
+// on from what was before. Joined, in a cluster's first decision: the disk has to know that there is one.
+// What is handed down may be of an earlier term. It isn't committed by that: it is only where the next leader looks.
 DecisionPtr Replication::owed_to_disk(Membership const& membership) const {
     if (membership.handing_down() && membership.disk_votes()) return acting_;
     if (proposed_) return alone_ || membership.surroundings().seed_disk ? proposed_ : nullptr;
-    bool const lacks_it = alone_ && base_committed_ && (membership.disk_votes() || membership.watches_disk()) &&
-                          membership.confirmed_on_disk() < base_->id;
+    bool const lacks_it = alone_ && base_committed_ && (membership.disk_votes() || membership.watches_disk()) && membership.confirmed_on_disk() < base_->id;
     return lacks_it ? base_ : nullptr;
 }
 
 void Replication::place_on_disk(Now now, Membership& membership, Effects& out) {
-    if (membership.staged_decision() > membership.own_slot().newest)
-        return;  // its area is named by the next slot: a node that goes on by itself may have decided more by now
+    if (membership.staged_decision() > membership.own_slot().newest) return;  // its area is named by the next slot: a node that goes on by itself may have decided more by now
     DecisionPtr const owed = owed_to_disk(membership);
-    if (!owed || id_of(stored_) < owed->id || !membership.slot_settled() || disk_store_id_ != 0 || now.mono < disk_store_after_ ||
-        on_disk_ >= owed->id)
-        return;
+    if (!owed || id_of(stored_) < owed->id || !membership.slot_settled() || disk_store_id_ != 0 || now.mono < disk_store_after_ || on_disk_ >= owed->id) return;
     disk_store_id_ = next_disk_id_++;
     disk_storing_ = owed->id;
     std::uint8_t const area = membership.own_slot().area == 0 ? 1 : 0;  // never the one my slot names
@@ -196,14 +180,12 @@ void Replication::on_disk_stored(Now now, event::DiskDecisionStored const& e, Me
     disk_store_id_ = 0;
     if (!e.ok) {
         disk_store_after_ = now.mono + disk_retry;
-        if (leading_ != 0 && !membership.handing_down() && !membership.is_last_node())
-            blocked_ = reasons::decision_unwritable(e.error);
+        if (leading_ != 0 && !membership.handing_down() && !membership.is_last_node()) blocked_ = reasons::decision_unwritable(e.error);
         return;
     }
     blocked_ = {};
     bool const handed_down = membership.handing_down() && id_of(acting_) == disk_storing_;
-    if (!handed_down && id_of(proposed_ ? proposed_ : base_) != disk_storing_)
-        return;  // of a term or a proposal that is over: it is named by no slot
+    if (!handed_down && id_of(proposed_ ? proposed_ : base_) != disk_storing_) return;  // of a term or a proposal that is over: it is named by no slot
     on_disk_ = disk_storing_;
     membership.stage_decision(on_disk_, e.area);
 }
@@ -224,12 +206,9 @@ void Replication::commit(Now, DecisionPtr const& d) {
     new_cluster_ = false;
 }
 
-DecisionId Replication::committed_now() {
-    return std::exchange(committed_now_, DecisionId{});
-}
+DecisionId Replication::committed_now() { return std::exchange(committed_now_, DecisionId{}); }
 
-// ---- the follower
-// ------------------------------------------------------------------------------------------------------------------
+// ---- the follower ------------------------------------------------------------------------------------------------------------------
 
 void Replication::on_sync(Now, sync::StoreDecision const& m, Membership const& membership, Effects&) {
     bool const mine = membership.role() == Role::joined && !membership.leads() && m.term == membership.term() && m.decision &&
@@ -265,12 +244,10 @@ void Replication::tell_peer(Membership const& membership, bool sync_up, Effects&
     }
 }
 
-// ---- every step
-// --------------------------------------------------------------------------------------------------------------------
+// ---- every step --------------------------------------------------------------------------------------------------------------------
 
-// Only heartbeats pass. A decision of this term that both have stored is committed all the same, and whoever waited to be told so
-// would never start anything again (tests/traces/seeds/21). A heartbeat of this term says what DecisionStored would: its `newest`
-// is durable.
+// Only heartbeats pass. A decision of this term that both have stored is committed all the same, and whoever waited to be told so would never start
+// anything again (tests/traces/seeds/21). A heartbeat of this term says what DecisionStored would: its `newest` is durable.
 void Replication::count_what_both_have(Now now, Membership const& membership) {
     Term const term = membership.term();
     if (membership.role() != Role::joined || membership.surroundings().can_talk || id_of(stored_).term != term) return;
@@ -309,11 +286,8 @@ void Replication::advance(Now now, Membership& membership, bool sync_up, Effects
     place_on_disk(now, membership, out);
     tell_peer(membership, sync_up, out);
     count_what_both_have(now, membership);
-    if (DecisionId const waits = proposed_ && sent_ == proposed_->id ? sent_ : DecisionId{}; waits != unanswered_)
-        unanswered_ = waits, unanswered_since_ = now.mono;
-    if (alone_ && proposed_ && id_of(stored_) >= proposed_->id &&
-        (membership.by_itself() || membership.confirmed_on_disk() >= proposed_->id))
-        commit(now, proposed_);
+    if (DecisionId const waits = proposed_ && sent_ == proposed_->id ? sent_ : DecisionId{}; waits != unanswered_) unanswered_ = waits, unanswered_since_ = now.mono;
+    if (alone_ && proposed_ && id_of(stored_) >= proposed_->id && (membership.by_itself() || membership.confirmed_on_disk() >= proposed_->id)) commit(now, proposed_);
 }
 
 }  // namespace clusterd

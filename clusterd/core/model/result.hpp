@@ -10,13 +10,11 @@
 namespace clusterd {
 
 struct Error {
-    std::string message;   // names the thing, what was expected and what to do next
+    std::string message;  // names the thing, what was expected and what to do next
     ReasonCode code = {};  // Set for the errors that a caller reacts to.
 };
 
-inline Error error_of(Reason const& reason) {
-    return {text_of(reason), reason.code};
-}
+inline Error error_of(Reason const& reason) { return {text_of(reason), reason.code}; }
 
 template <class T>
 class [[nodiscard]] Result {

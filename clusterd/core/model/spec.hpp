@@ -90,8 +90,7 @@ struct RestartSpec {
     bool operator==(RestartSpec const&) const = default;
 };
 
-// Where something stands in the file, for messages. It moves with every line above it, so it is no difference between two
-// configurations.
+// Where something stands in the file, for messages. It moves with every line above it, so it is no difference between two configurations.
 class Line {
 public:
     Line() = default;
@@ -104,8 +103,7 @@ private:
     int number_ = 0;
 };
 
-// Names and values. Copies share them until one is changed: there may be thousands of resources, and several rooms hold what they
-// are.
+// Names and values. Copies share them until one is changed: there may be thousands of resources, and several rooms hold what they are.
 class AttributeMap {
 public:
     using Map = std::map<std::string, std::string>;
@@ -140,22 +138,20 @@ private:
 // What the core knows about a resource's type. It never looks at the type's name.
 // config/ copies the traits from the type's descriptor. They are not stored or sent, so an agent host does not have them.
 struct ResourceTraits {
-    bool floating_address = false;     // It is an IP address that moves with the group, and its start can be prepared.
-    bool leads_clients_here = false;   // It only directs traffic to the node, so a warm resource may run without it.
-    bool on_shared_disk = false;       // It uses a disk that both nodes reach, unless it depends on a mirrored resource.
-    bool reservable = false;           // With protection="reservation", the disk itself rejects the other node's writes.
-    bool mirrored = false;             // Each node has its own copy of the data, which the attribute `drbd` names.
-    bool copied = false;               // Each node has its own copy of the data, which is marked under the resource's name.
-    bool replicated = false;           // A server runs on both nodes, and "online" means primary (copies.hpp).
-    bool acknowledges_early = false;   // That server acknowledges a write before the replica has it.
-    bool agent_replicates = false;     // An agent decides which copy may be promoted, so the core keeps no marks.
-    bool shares_data = false;          // It writes data that both nodes use, in a way that no trait above describes.
+    bool floating_address = false;    // It is an IP address that moves with the group, and its start can be prepared.
+    bool leads_clients_here = false;  // It only directs traffic to the node, so a warm resource may run without it.
+    bool on_shared_disk = false;      // It uses a disk that both nodes reach, unless it depends on a mirrored resource.
+    bool reservable = false;          // With protection="reservation", the disk itself rejects the other node's writes.
+    bool mirrored = false;            // Each node has its own copy of the data, which the attribute `drbd` names.
+    bool copied = false;              // Each node has its own copy of the data, which is marked under the resource's name.
+    bool replicated = false;          // A server runs on both nodes, and "online" means primary (copies.hpp).
+    bool acknowledges_early = false;  // That server acknowledges a write before the replica has it.
+    bool agent_replicates = false;    // An agent decides which copy may be promoted, so the core keeps no marks.
+    bool shares_data = false;         // It writes data that both nodes use, in a way that no trait above describes.
     bool only_delays_address = false;  // An address waits for it, and stays without it while it leads to anything else.
     bool may_freeze = false;           // Once its processes are frozen and the gates are closed, it reaches nobody (freezing.hpp).
     bool uses_block_device() const { return on_shared_disk || mirrored; }
-    bool holds_shared_data() const {
-        return uses_block_device() || copied || shares_data;
-    }  // The same files are used on either node.
+    bool holds_shared_data() const { return uses_block_device() || copied || shares_data; }  // The same files are used on either node.
     bool operator==(ResourceTraits const&) const = default;
 };
 
@@ -168,7 +164,7 @@ struct WrittenLimits {
 // Tells the core which attributes may change while the resource stays online. config/ takes that from the type's descriptor.
 struct LiveAttributes {
     bool (*contain)(std::string_view type, std::string_view attribute) = nullptr;  // Null means none.
-    friend bool operator==(LiveAttributes, LiveAttributes) { return true; }        // They follow from the type.
+    friend bool operator==(LiveAttributes, LiveAttributes) { return true; }       // They follow from the type.
 };
 
 struct ResourceSpec {
@@ -206,8 +202,8 @@ struct FailbackSpec {
 // A check of a group. It runs on both nodes, and its results decide which node is healthier (penalty.hpp).
 struct GroupCheckSpec {
     HealthSpec health;
-    std::string label;  // It is unique within the group.
-    int rise = 1;       // A failing check passes again after this many passes in a row.
+    std::string label;     // It is unique within the group.
+    int rise = 1;          // A failing check passes again after this many passes in a row.
     int weight = 100;
     bool is_fault = true;  // The file sets no weight, so a standby on which the check fails runs the `fail` hooks.
     bool operator==(GroupCheckSpec const&) const = default;
@@ -266,8 +262,8 @@ struct GroupSpec {
     std::vector<GroupCheckSpec> checks = {};
     std::vector<HookSpec> hooks = {};
     std::vector<FilesSpec> files = {};
-    std::string follows_replica;     // The replicated resource of another group whose replica this group runs beside, or empty.
-    bool client_check = true;        // The nodes test whether clients could reach the group. The results move nothing.
+    std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
+    bool client_check = true;     // The nodes test whether clients could reach the group. The results move nothing.
     Duration finish_connections{0};  // After a planned move, open connections may finish on the old owner for this long.
     Duration storage_timeout = std::chrono::seconds(60);  // The group leaves a node whose storage completes no I/O for this long.
     bool operator==(GroupSpec const&) const = default;
@@ -276,11 +272,10 @@ struct GroupSpec {
 // A device that can take a node's power away, and the program that speaks with it: <fence>.
 struct FenceSpec {
     NodeIndex node = NodeIndex::a;
-    ResourceSpec
-        device;  // name, type `fence`, attributes agent, param:NAME, param-file:NAME: hosts treat it as a resource that nobody owns
+    ResourceSpec device;  // name, type `fence`, attributes agent, param:NAME, param-file:NAME: hosts treat it as a resource that nobody owns
     Duration timeout = std::chrono::seconds(30);  // of one attempt
     Duration every = std::chrono::minutes(1);     // it is tried whether the device answers
-    bool always = false;                          // a lost node is switched off also where nothing waits for that
+    bool always = false;  // a lost node is switched off also where nothing waits for that
     bool operator==(FenceSpec const&) const = default;
 };
 
@@ -290,15 +285,13 @@ struct WitnessSpec {
     std::string ca_file;           // trusted instead of the system's
     std::string certificate_file;  // this node's own
     std::string certificate_key_file;
-    std::string s3_key_file;  // requests are signed with it (AWS Signature 4): a line ACCESS-KEY:SECRET-KEY
+    std::string s3_key_file;       // requests are signed with it (AWS Signature 4): a line ACCESS-KEY:SECRET-KEY
     std::string s3_region;
     bool operator==(WitnessSpec const&) const = default;
 };
 // The name of a witness in etcd is this prefix, followed by the members' URLs with a space between them.
 inline constexpr std::string_view etcd_witness_prefix = "etcd:";
-inline bool is_etcd_witness(std::string_view quorum_disk) {
-    return quorum_disk.starts_with(etcd_witness_prefix);
-}
+inline bool is_etcd_witness(std::string_view quorum_disk) { return quorum_disk.starts_with(etcd_witness_prefix); }
 // Whether a quorum disk's name is the URL of a witness.
 inline bool is_witness(std::string_view quorum_disk) {
     return quorum_disk.starts_with("http://") || quorum_disk.starts_with("https://") || is_etcd_witness(quorum_disk);
@@ -324,8 +317,7 @@ struct Spec {
     std::vector<NetworkSpec> networks;
     std::vector<FenceSpec> fences;  // those of one node are tried in this order
     std::vector<GroupSpec> groups;
-    std::size_t most_on_probation =
-        1000;                // The list must fit into a report and onto the quorum disk. Only the simulator changes it.
+    std::size_t most_on_probation = 1000;  // The list must fit into a report and onto the quorum disk. Only the simulator changes it.
     bool has_marker = true;  // Without it, the peer may know neither freezing nor the last node (config/defaults_marker.hpp).
     bool operator==(Spec const&) const = default;
 };

@@ -1,9 +1,9 @@
 #include "clusterd/core/node/node.hpp"
 
-#include "clusterd/core/model/catalogue.hpp"
-#include "clusterd/core/model/caused_event.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/disk_id.hpp"
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/caused_event.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 #include "clusterd/core/node/operator_events.hpp"
@@ -80,8 +80,7 @@ void Node::Impl::surround() {
     a.fitness.groups_online = reconciler.groups_online();
     if (membership.peer_last_heard() == long_ago && replication.acting()) {
         auto const& groups = replication.acting()->groups;
-        a.owns_groups = std::any_of(groups.begin(), groups.end(),
-                                    [&](auto const& g) { return g.second.owner == self() && g.second.wanted_online; });
+        a.owns_groups = std::any_of(groups.begin(), groups.end(), [&](auto const& g) { return g.second.owner == self() && g.second.wanted_online; });
     }
     a.fitness.networks_down = networks.count_down();
     a.networks = networks.mask_of(NetworkStates::State::up);
@@ -89,24 +88,18 @@ void Node::Impl::surround() {
     a.can_talk = channel.works() || last.mono - channel.last_useful() < Membership::talk_patience(a.timing);
     a.anything_running = reconciler.anything_running() || emergency.in_progress();
     a.anything_online = reconciler.anything_online();
-    // A peer that lost its store gets a vote only from one that is alone: for that the disk is claimed all the same
-    // (tests/traces/seeds/30).
-    a.can_start = !emergency.leftovers() || (stored && membership.peer_view().heard_within(last, a.timing.suspect) && a.can_talk &&
-                                             !membership.peer().newest.exists());
+    // A peer that lost its store gets a vote only from one that is alone: for that the disk is claimed all the same (tests/traces/seeds/30).
+    a.can_start = !emergency.leftovers() || (stored && membership.peer_view().heard_within(last, a.timing.suspect) && a.can_talk && !membership.peer().newest.exists());
     // A fresh disk would let a node that lost its store found the cluster anew, whatever this pair has decided.
     bool const votes = membership.disk_id() != 0 && a.listed[at(Voter::quorum_disk)] == membership.disk_id();
-    a.seed_disk = spec().quorum_disk.has_value() &&
-                  (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
+    a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
     a.tiebreak = tiebreak.facts(leave.requested());
     a.watched_disk = stored ? stored->watched_disk : 0;
-    if (replication.has_lost_vote())
-        a.vetted = {};
-    else if (stored && stored->config->spec.has_marker)
-        a.vetted = replication.vetted();
+    if (replication.has_lost_vote()) a.vetted = {};
+    else if (stored && stored->config->spec.has_marker) a.vetted = replication.vetted();
     a.peer_may_be_frozen = frozen.peer_may_be_frozen();
     a.may_rest = allows_rests(spec(), a.timing);
-    a.unfit =
-        tiebreak.weigh_ability(networks) || (is_router_silent && yields_without_router(view, reach.has_prompt_router(peer())));
+    a.unfit = tiebreak.weigh_ability(networks) || (is_router_silent && yields_without_router(view, reach.has_prompt_router(peer())));
     // With a gateway, the node with fewer groups stops after an overlap. Groups that are being killed must not outweigh the peer's.
     bool const still_serves = membership.permitted(last) && !emergency.in_progress();
     if (a.tiebreak.kind == TiebreakerSpec::Kind::gateway && !still_serves) a.fitness.groups_online = 0;
@@ -119,12 +112,10 @@ void Node::Impl::surround() {
 void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     emergency.notice_orders(out, from);
     Instant const end = membership.permit_end();
-    bool const due = end > long_ago && now.mono >= end - membership.surroundings().timing.kill && reconciler.anything_running() &&
-                     !emergency.was_ordered_for(end);
+    bool const due = end > long_ago && now.mono >= end - membership.surroundings().timing.kill && reconciler.anything_running() && !emergency.was_ordered_for(end);
     if (emergency.in_progress() || !due) return;
     emergency.order_for(end, reasons::permit_is_expiring(), out);
-    Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew()
-                                                                                     : membership.why_permit_ends();
+    Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.why_permit_ends();
     Reason const what = frozen.would_freeze() ? reasons::freezing_for_permit(cause) : reasons::stopping_for_permit(cause);
     out.push_back(caused_by({}, record_of(Severity::critical, EventKind::permit_ended, what, {.evidence = view.evidence()})));
 }
@@ -160,8 +151,7 @@ void Node::Impl::report(Now now, Effects& out) {
         told.all = true;
         leader.plan_again();
     } else {
-        for (std::string const* resource : reconciler.news().resources)
-            reported(reconciler.report(), *reconciler.group_of(*resource), *resource);
+        for (std::string const* resource : reconciler.news().resources) reported(reconciler.report(), *reconciler.group_of(*resource), *resource);
     }
     if (channel.connected()) out.push_back(effect::SendSync{reconciler.told()});
 }
@@ -214,8 +204,7 @@ void Node::Impl::tell_role(Now now, Effects& out) {
                               : role == Role::alone ? std::pair(EventKind::alone, reasons::role_alone)
                                                     : std::pair(EventKind::seeking, reasons::role_seeking);
     Reason const cause = after_stop && role == Role::seeking ? reasons::peer_was_stopped() : membership.last_change();
-    auto record =
-        record_of(routine ? Severity::info : Severity::warning, kind, line(view.self_name(), cause), {.evidence = view.evidence()});
+    auto record = record_of(routine ? Severity::info : Severity::warning, kind, line(view.self_name(), cause), {.evidence = view.evidence()});
     record.code = cause.code;  // The kind already names the role.
     if (starts_anew) record.links.cause = "clusterd was started on " + view.self_name();
     out.push_back(std::move(record));
@@ -233,8 +222,7 @@ void Node::Impl::fence_if_needed(Now now, Effects& out) {
     v.leaving = leave.requested() || emergency.leftovers();
     v.released = &handover.released_here();
     // Whoever is heard stops by itself, and says so on the disk: there is no power to be cut before it had the time.
-    if (membership.peer_heard(now))
-        v.patient_until = membership.alone_since() + 2 * membership.surroundings().timing.longest_permit();
+    if (membership.peer_heard(now)) v.patient_until = membership.alone_since() + 2 * membership.surroundings().timing.longest_permit();
     tiebreak.ask_for_fencing(v);
     fencing.observe(now, v, out);
 }
@@ -267,8 +255,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     surround();
     if (emergency.stops_admitting_peer(membership.surroundings().can_start)) step_down.release_disk_if_leftovers(out);
     // The guard never gets a permit from a step that ends with this node seeking.
-    bool const renews_permit =
-        std::ranges::any_of(out, [](Effect const& each) { return std::holds_alternative<effect::Permit>(each); });
+    bool const renews_permit = std::ranges::any_of(out, [](Effect const& each) { return std::holds_alternative<effect::Permit>(each); });
     if (!leave.requested() && !renews_permit) mark_watch.advance(operations.awaited_marks(), out);
     membership.advance(now, out);
     peer_loss.observe(view);
@@ -292,19 +279,15 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     report(now, out);
     tell_role(now, out);
     look_at_timelines(now, out);
-    operations.observe({spec(), replication.acting().get(), view.known_reports(), now, config, membership.role() != Role::seeking},
-                       out);
+    operations.observe({spec(), replication.acting().get(), view.known_reports(), now, config, membership.role() != Role::seeking}, out);
     leave.advance(timelines.any(), out);
     // A heartbeat says how things are: it enables nothing.
     auto const enables = [](Effect const& e) { return !std::holds_alternative<effect::SendHeartbeat>(e); };
-    return proposes || copies_changed || out.size() < before_round ||
-           std::any_of(out.begin() + static_cast<std::ptrdiff_t>(before_round), out.end(), enables);
+    return proposes || copies_changed || out.size() < before_round || std::any_of(out.begin() + static_cast<std::ptrdiff_t>(before_round), out.end(), enables);
 }
 
 void Node::Impl::on(Now, event::Tick const&, Effects&) {}
-void Node::Impl::on(Now now, event::HeartbeatReceived const& e, Effects& out) {
-    membership.on_heartbeat(now, e.heartbeat, out);
-}
+void Node::Impl::on(Now now, event::HeartbeatReceived const& e, Effects& out) { membership.on_heartbeat(now, e.heartbeat, out); }
 
 void Node::Impl::on(Now now, event::SyncUp const&, Effects& out) {
     channel.connect(now);
@@ -318,37 +301,24 @@ void Node::Impl::on(Now now, event::SyncDown const&, Effects& out) {
     if (!membership.leads()) operations.leader_lost(out);
 }
 
-void Node::Impl::on(Now, event::PeerLetsGo const&, Effects&) {
-    handover.peer_supports_release();
-}
+void Node::Impl::on(Now, event::PeerLetsGo const&, Effects&) { handover.peer_supports_release(); }
 
 void Node::Impl::on(Now, event::PeerSays const& e, Effects& out) {
-    if (e.word == Word::this_is_stored)
-        step_down.note_peer_can_store(), leave.note_peer_can_store();
-    else if (view.peer_left())
-        leave.test_disk_for_peer(out);
-    else if (membership.disk_votes())
-        replication.prove();  // who asks would go: not for a node that wouldn't claim this disk
+    if (e.word == Word::this_is_stored) step_down.note_peer_can_store(), leave.note_peer_can_store();
+    else if (view.peer_left()) leave.test_disk_for_peer(out);
+    else if (membership.disk_votes()) replication.prove();  // who asks would go: not for a node that wouldn't claim this disk
 }
 
 void Node::Impl::on(Now now, event::SyncReceived const& e, Effects& out) {
     channel.note_message(now, e.message);
-    if (auto const* m = std::get_if<sync::FollowerState>(&e.message))
-        replication.on_sync(now, *m, membership, out);
-    else if (auto const* s = std::get_if<sync::StoreDecision>(&e.message))
-        replication.on_sync(now, *s, membership, out);
-    else if (auto const* d = std::get_if<sync::DecisionStored>(&e.message))
-        replication.on_sync(now, *d, membership);
-    else if (auto const* r = std::get_if<Report>(&e.message))
-        hear(*r);
-    else if (auto const* n = std::get_if<ReportChange>(&e.message))
-        hear(*n);
-    else if (auto const* c = std::get_if<sync::CommandForward>(&e.message))
-        leader.receive_forwarded(c->command, out);
-    else if (auto const* a = std::get_if<sync::CommandAnswer>(&e.message))
-        operations.answered(*a, out);
-    else if (auto const* h = std::get_if<sync::History>(&e.message))
-        out.push_back(effect::RecordFailover{h->record, false});
+    if (auto const* m = std::get_if<sync::FollowerState>(&e.message)) replication.on_sync(now, *m, membership, out);
+    else if (auto const* s = std::get_if<sync::StoreDecision>(&e.message)) replication.on_sync(now, *s, membership, out);
+    else if (auto const* d = std::get_if<sync::DecisionStored>(&e.message)) replication.on_sync(now, *d, membership);
+    else if (auto const* r = std::get_if<Report>(&e.message)) hear(*r);
+    else if (auto const* n = std::get_if<ReportChange>(&e.message)) hear(*n);
+    else if (auto const* c = std::get_if<sync::CommandForward>(&e.message)) leader.receive_forwarded(c->command, out);
+    else if (auto const* a = std::get_if<sync::CommandAnswer>(&e.message)) operations.answered(*a, out);
+    else if (auto const* h = std::get_if<sync::History>(&e.message)) out.push_back(effect::RecordFailover{h->record, false});
 }
 
 void Node::Impl::on(Now now, event::Persisted const& e, Effects& out) {
@@ -359,18 +329,10 @@ void Node::Impl::on(Now now, event::Persisted const& e, Effects& out) {
     }
 }
 
-void Node::Impl::on(Now now, event::CycleDone const& e, Effects& out) {
-    membership.on_cycle(now, e, out);
-}
-void Node::Impl::on(Now now, event::DiskReadDone const& e, Effects& out) {
-    membership.on_read(now, e, out);
-}
-void Node::Impl::on(Now now, event::DiskDecisionStored const& e, Effects&) {
-    replication.on_disk_stored(now, e, membership);
-}
-void Node::Impl::on(Now now, event::DiskDecisionsLoaded const& e, Effects&) {
-    replication.on_loaded(now, e, membership);
-}
+void Node::Impl::on(Now now, event::CycleDone const& e, Effects& out) { membership.on_cycle(now, e, out); }
+void Node::Impl::on(Now now, event::DiskReadDone const& e, Effects& out) { membership.on_read(now, e, out); }
+void Node::Impl::on(Now now, event::DiskDecisionStored const& e, Effects&) { replication.on_disk_stored(now, e, membership); }
+void Node::Impl::on(Now now, event::DiskDecisionsLoaded const& e, Effects&) { replication.on_loaded(now, e, membership); }
 
 void Node::Impl::on(Now now, event::ResourceChanged const& e, Effects& out) {
     if (!emergency.in_progress()) reconciler.on_changed(now, e, out);  // else all of it is found out again afterwards
@@ -392,10 +354,8 @@ void Node::Impl::on(Now, event::NetworkState const& e, Effects& out) {
     if (!networks.update(network, e.well)) return;
     std::string const& name = spec().networks[network].name;
     std::string const details = e.message.empty() ? "" : ": " + e.message;
-    if (e.well)
-        out.push_back(record_of(Severity::info, EventKind::network_up, reasons::network_is_up(name, details)));
-    else
-        out.push_back(record_of(Severity::warning, EventKind::network_down, reasons::network_is_down(name, details)));
+    if (e.well) out.push_back(record_of(Severity::info, EventKind::network_up, reasons::network_is_up(name, details)));
+    else out.push_back(record_of(Severity::warning, EventKind::network_down, reasons::network_is_down(name, details)));
 }
 
 void Node::Impl::on(Now, event::CommandGiven const& e, Effects& out) {
@@ -423,17 +383,14 @@ void Node::Impl::on(Now now, event::FenceDone const& e, Effects& out) {
 void Node::Impl::on(Now now, event::FenceOrdered const& e, Effects& out) {
     if (!e.confirmed) return fencing.order();
     bool const breaks_tie = membership.may_fence_to_break_tie();
-    if ((membership.role() != Role::alone && !breaks_tie) || membership.on_gateway_vote())
-        return;  // the shell has refused it; this came a moment late
+    if ((membership.role() != Role::alone && !breaks_tie) || membership.on_gateway_vote()) return;  // the shell has refused it; this came a moment late
     membership.peer_is_off(now, breaks_tie ? membership.seeking_since() : membership.alone_since());
     fencing.confirmed(now);
     peer_loss.note_fenced();
     out.push_back(record_of(Severity::warning, EventKind::fenced, reasons::operator_confirmed_fencing(e.user, view.peer_name())));
 }
 
-void Node::Impl::on(Now, event::CommandAbandoned const& e, Effects&) {
-    operations.abandoned(e.id);
-}
+void Node::Impl::on(Now, event::CommandAbandoned const& e, Effects&) { operations.abandoned(e.id); }
 
 void Node::Impl::on(Now now, event::EmergencyStopped const& e, Effects& out) {
     bool const has_frozen = e.frozen && !emergency.kills_all();
@@ -443,10 +400,8 @@ void Node::Impl::on(Now now, event::EmergencyStopped const& e, Effects& out) {
     reconciler.forget_states(now, e.proven, e.proven ? text_of(reasons::stopped_for_permit()) : e.message, out);
     frozen.note_stop(has_frozen, out);
     if (e.proven && frozen.is_frozen()) return;
-    if (e.proven)
-        out.push_back(record_of(Severity::warning, EventKind::all_stopped, reasons::emergency_stop_complete()));
-    else
-        out.push_back(record_of(Severity::critical, EventKind::not_all_stopped, reasons::emergency_stop_incomplete(e.message)));
+    if (e.proven) out.push_back(record_of(Severity::warning, EventKind::all_stopped, reasons::emergency_stop_complete()));
+    else out.push_back(record_of(Severity::critical, EventKind::not_all_stopped, reasons::emergency_stop_incomplete(e.message)));
 }
 
 void Node::Impl::on(Now, event::LeaveRequested const& e, Effects& out) {
@@ -459,9 +414,7 @@ void Node::Impl::on(Now now, event::Forced const& e, Effects& out) {
     Reason const reason = reasons::operator_forced_quorum(operator_name(e.user), view.self_name());
     out.push_back(record_of(Severity::critical, EventKind::quorum_forced, reason, {.evidence = view.evidence()}));
 }
-void Node::Impl::on(Now, event::Measured const& e, Effects&) {
-    scheduling_delay_us = e.scheduling_delay_us;
-}
+void Node::Impl::on(Now, event::Measured const& e, Effects&) { scheduling_delay_us = e.scheduling_delay_us; }
 
 // ---- Node -----------------------------------------------------------------------------------------------------------------------
 
@@ -479,8 +432,7 @@ Effects Node::step(Now now, Event const& event) {
         out.push_back(effect::Permit{impl_->membership.permitted(now) ? impl_->membership.permit_end() : long_ago});
         impl_->stop_what_a_dead_worker_left(out);
     }
-    // One that goes on by itself renews its permit from its own clock: if it slept into the last K, when its guard ends everything,
-    // it has to know that first.
+    // One that goes on by itself renews its permit from its own clock: if it slept into the last K, when its guard ends everything, it has to know that first.
     if (impl_->membership.by_itself()) impl_->enforce_permit(now, out, 0);
     impl_->membership.advance(now, out);  // what time has ended is ended before the event is looked at
     if (!impl_->view.may_run()) impl_->handover.forget_peer_releases();
@@ -506,8 +458,7 @@ Instant Node::next_wakeup() const {
     later(i.leader.next_wakeup());
     later(i.fencing.next_wakeup());
     // Or the plan of each second (Settled) would be made in the step that sends the next heartbeat, and hold that up.
-    if (i.membership.leads() && i.spec().groups.size() >= many_groups)
-        later(i.last.mono + std::chrono::milliseconds(1000 - i.last.wall_ms % 1000));
+    if (i.membership.leads() && i.spec().groups.size() >= many_groups) later(i.last.mono + std::chrono::milliseconds(1000 - i.last.wall_ms % 1000));
     later(i.step_down.next_wakeup());
     later(i.frozen.next_wakeup());
     later(i.leave.next_wakeup());
@@ -525,68 +476,33 @@ bool Node::would_refuse(Now now, Command const& command) const {
     Decision tried = *decision();
     return !apply_command(impl_->leader.plan_view(now), command, tried).accepted;
 }
-Spec const& Node::spec() const {
-    return impl_->spec();
-}
-Timing const& Node::timing() const {
-    return impl_->membership.surroundings().timing;
-}
-DecisionPtr const& Node::stored() const {
-    return impl_->replication.stored();
-}
-ConfigPtr Node::config() const {
-    return impl_->config;
-}
-QuorumDiskView const& Node::quorum_disk() const {
-    return impl_->membership.disk();
-}
-ClientReach const& Node::reach() const {
-    return impl_->reach;
-}
-Instant Node::permit_end() const {
-    return impl_->membership.permit_end();
-}
-bool Node::idle() const {
-    return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress();
-}
-bool Node::may_start() const {
-    return impl_->view.may_start();
-}
-bool Node::hears_peer() const {
-    return impl_->membership.peer_heard(impl_->last);
-}
-bool Node::has_leftovers() const {
-    return impl_->emergency.leftovers();
-}
-bool Node::is_frozen(std::string const& group) const {
-    return impl_->frozen.is_frozen(group);
-}
-StandbyPace Node::pace_of_replica(std::string const& resource) const {
-    return impl_->copies.pace_of_replica(resource);
-}
-bool Node::abandons_storage(std::string const& group) const {
-    return impl_->copies.storage().is_abandoned(group);
-}
-DecisionId Node::stored_id() const {
-    return id_of(impl_->replication.stored());
-}
-DecisionId Node::peer_newest() const {
-    return impl_->membership.peer().newest;
-}
+Spec const& Node::spec() const { return impl_->spec(); }
+Timing const& Node::timing() const { return impl_->membership.surroundings().timing; }
+DecisionPtr const& Node::stored() const { return impl_->replication.stored(); }
+ConfigPtr Node::config() const { return impl_->config; }
+QuorumDiskView const& Node::quorum_disk() const { return impl_->membership.disk(); }
+ClientReach const& Node::reach() const { return impl_->reach; }
+Instant Node::permit_end() const { return impl_->membership.permit_end(); }
+bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress(); }
+bool Node::may_start() const { return impl_->view.may_start(); }
+bool Node::hears_peer() const { return impl_->membership.peer_heard(impl_->last); }
+bool Node::has_leftovers() const { return impl_->emergency.leftovers(); }
+bool Node::is_frozen(std::string const& group) const { return impl_->frozen.is_frozen(group); }
+StandbyPace Node::pace_of_replica(std::string const& resource) const { return impl_->copies.pace_of_replica(resource); }
+bool Node::abandons_storage(std::string const& group) const { return impl_->copies.storage().is_abandoned(group); }
+DecisionId Node::stored_id() const { return id_of(impl_->replication.stored()); }
+DecisionId Node::peer_newest() const { return impl_->membership.peer().newest; }
 std::optional<DecisionId> Node::base_of(DecisionId proposal) const {
     Replication const& r = impl_->replication;
     return id_of(r.proposed()) == proposal ? std::optional(id_of(r.base())) : std::nullopt;
 }
-DecisionPtr Node::decision() const {
-    return impl_->replication.acting();
-}
+DecisionPtr Node::decision() const { return impl_->replication.acting(); }
 
 BrokenInvariant Node::broken_invariant() const {
     Impl const& i = *impl_;
     CLUSTERD_INVARIANT(i.came_to_rest);
-    for (BrokenInvariant const broken :
-         {i.membership.broken_invariant(), i.step_down.broken_invariant(), i.leave.broken_invariant(),
-          i.handover.broken_invariant(), i.reconciler.broken_invariant()})
+    for (BrokenInvariant const broken : {i.membership.broken_invariant(), i.step_down.broken_invariant(), i.leave.broken_invariant(), i.handover.broken_invariant(),
+                                         i.reconciler.broken_invariant()})
         if (broken) return broken;
     return i.leader.broken_invariant();
 }

@@ -1,18 +1,18 @@
 #include "clusterd/core/placement/planner.hpp"
 
+#include "clusterd/core/model/probation.hpp"
+#include "clusterd/core/placement/check_rules.hpp"
+#include "clusterd/core/placement/copy_rules.hpp"
+#include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
+#include "clusterd/core/placement/hold_rules.hpp"
 #include "clusterd/core/membership/fencing.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/penalty.hpp"
-#include "clusterd/core/model/probation.hpp"
 #include "clusterd/core/model/warm.hpp"
-#include "clusterd/core/placement/check_rules.hpp"
-#include "clusterd/core/placement/copy_rules.hpp"
-#include "clusterd/core/placement/failover_policy.hpp"
-#include "clusterd/core/placement/group_cause.hpp"
-#include "clusterd/core/placement/hold_rules.hpp"
 
 #include <algorithm>
 
@@ -27,27 +27,21 @@ bool all_stopped(GroupSpec const& group, Report const& report) {
 
 bool failback_open(FailbackSpec const& f, int minute) {
     switch (f.kind) {
-        case FailbackSpec::Kind::never:
-            return false;
-        case FailbackSpec::Kind::immediate:
-            return true;
-        case FailbackSpec::Kind::window:
-            return f.from_minute <= f.to_minute ? minute >= f.from_minute && minute < f.to_minute
-                                                : minute >= f.from_minute || minute < f.to_minute;
+    case FailbackSpec::Kind::never: return false;
+    case FailbackSpec::Kind::immediate: return true;
+    case FailbackSpec::Kind::window:
+        return f.from_minute <= f.to_minute ? minute >= f.from_minute && minute < f.to_minute : minute >= f.from_minute || minute < f.to_minute;
     }
     return false;
 }
 
 namespace {
-bool among(std::set<std::string> const* groups, GroupSpec const& g) {
-    return groups && groups->contains(g.name);
-}
+bool among(std::set<std::string> const* groups, GroupSpec const& g) { return groups && groups->contains(g.name); }
 
 std::uint64_t hash_of_check_states(Report const& report) {
     std::uint64_t hash = 0;
     for (auto const& [group, results] : report.group_checks)
-        for (GroupCheckReport const& result : results)
-            hash = hash * 31 + 2 * static_cast<std::uint64_t>(result.state) + (result.settling ? 2 : 1);
+        for (GroupCheckReport const& result : results) hash = hash * 31 + 2 * static_cast<std::uint64_t>(result.state) + (result.settling ? 2 : 1);
     return hash;
 }
 }  // namespace
@@ -84,13 +78,11 @@ public:
         for (auto const& g : view_.spec.groups) {
             auto const found = decision().groups.find(g.name);
             GroupDecision const* d = found != decision().groups.end() ? &found->second : nullptr;
-            if (GroupSpec const& anchor = anchor_of(view_.spec, g); !d && &anchor != &g && !decided(anchor))
-                place(anchor, edit(anchor));
+            if (GroupSpec const& anchor = anchor_of(view_.spec, g); !d && &anchor != &g && !decided(anchor)) place(anchor, edit(anchor));
             if (!d && view_.apart) continue;  // The peer may have placed the group already.
             if (!d) d = &place(g, edit(g));
             if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
-            if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until)
-                d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
+            if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
             if (ResourceSpec const* const replicated = replicated_resource(g)) d = &update_copies(g, *replicated);
             if (!d->on_probation.empty()) d = &end_probations(g, *d);
             if (auto held = plan_holds(view_, g, *d, current_.id, plan_.reasons)) d = &(edit(g) = std::move(*held));
@@ -115,29 +107,23 @@ private:
     bool leaving(NodeIndex n) const { return view_.reports[at(n)] && view_.reports[at(n)]->leaving; }
     bool paused(NodeIndex n) const { return decision().paused[at(n)]; }
     bool giving_up(NodeIndex n) const { return view_.reports[at(n)] && view_.reports[at(n)]->giving_up; }
-    bool able(GroupSpec const& g, NodeIndex n) const {
-        return view_.member(n) && possible_now(g, decision(), n) && !paused(n) && !leaving(n) && !giving_up(n);
-    }
+    bool able(GroupSpec const& g, NodeIndex n) const { return view_.member(n) && possible_now(g, decision(), n) && !paused(n) && !leaving(n) && !giving_up(n); }
     void because(Severity s, GroupSpec const& g, Reason const& reason, EventKind kind, std::string evidence = {}) {
         plan_.reasons.push_back({s, g.name, text_of(reason), kind, std::move(evidence), false, reason.code});
         if (kind != EventKind::maintenance_ended) plan_.reasons.back().links.cause = describe_cause(decided(g)->cause);
     }
 
     void drop_unknown_groups() {
-        auto const known =
-            static_cast<std::size_t>(std::count_if(view_.spec.groups.begin(), view_.spec.groups.end(),
-                                                   [this](GroupSpec const& g) { return current_.groups.contains(g.name); }));
-        if (known < current_.groups.size())
-            std::erase_if(edit().groups, [this](auto const& e) { return !find_group(view_.spec, e.first); });
+        auto const known = static_cast<std::size_t>(std::count_if(view_.spec.groups.begin(), view_.spec.groups.end(), [this](GroupSpec const& g) { return current_.groups.contains(g.name); }));
+        if (known < current_.groups.size()) std::erase_if(edit().groups, [this](auto const& e) { return !find_group(view_.spec, e.first); });
     }
 
     // A resource that returns to the configuration begins with a first start, because anything may have happened to its data.
     void drop_unknown_copies() {
-        if (current_.unconfirmed.until_wall_ms != 0) return;                      // A rollback may bring the resource back.
+        if (current_.unconfirmed.until_wall_ms != 0) return;  // A rollback may bring the resource back.
         Spec const& spec = current_.config ? current_.config->spec : view_.spec;  // The draft may be that rollback.
         for (auto const& [name, record] : current_.copies)
-            if (ResourceSpec const* const r = find_by_name(spec, name).resource; !r || !r->traits.replicated)
-                set_copy_entries(edit(), name, {});
+            if (ResourceSpec const* const r = find_by_name(spec, name).resource; !r || !r->traits.replicated) set_copy_entries(edit(), name, {});
     }
 
     GroupDecision const& update_copies(GroupSpec const& g, ResourceSpec const& r) {
@@ -157,8 +143,7 @@ private:
         bool has_replica = record != decision().copies.end() && record->second.is_current(standby) && view_.member(standby);
         // A demoted primary is current only until the promotion marks it, so it is not worth a move.
         ResourceSpec const* const resource = replicated_resource(*followed);
-        if (has_replica && resource && !resource->traits.agent_replicates && record->second.last_primary == standby)
-            has_replica = false;
+        if (has_replica && resource && !resource->traits.agent_replicates && record->second.last_primary == standby) has_replica = false;
         if (to != (has_replica ? standby : placed->second.owner)) return std::nullopt;
         return GroupCause{has_replica ? Why::follows_replica : Why::follows_primary, name(to), g.follows_replica};
     }
@@ -166,23 +151,18 @@ private:
     // A group that is to be kept apart from `g` has its home on `n`: it lives there, moves there, or is to be placed there.
     bool crowded(GroupSpec const& g, NodeIndex n) const {
         return any_apart() && std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), [&](GroupSpec const& h) {
-                   if (!any_companion(view_.spec, g, [&](GroupSpec const& c) {
-                           return h.name != c.name && (h.apart == c.name || c.apart == h.name);
-                       }))
-                       return false;
-                   auto const d = decision().groups.find(h.name);
-                   return d == decision().groups.end() ? h.preferred == n : d->second.draining_to.value_or(d->second.owner) == n;
-               });
+            if (!any_companion(view_.spec, g, [&](GroupSpec const& c) { return h.name != c.name && (h.apart == c.name || c.apart == h.name); })) return false;
+            auto const d = decision().groups.find(h.name);
+            return d == decision().groups.end() ? h.preferred == n : d->second.draining_to.value_or(d->second.owner) == n;
+        });
     }
     bool kept_apart(GroupSpec const& g) const {
         return any_apart() && any_companion(view_.spec, g, [this](GroupSpec const& c) {
-                   return !c.apart.empty() || std::ranges::count(view_.spec.groups, c.name, &GroupSpec::apart) > 0;
-               });
+            return !c.apart.empty() || std::ranges::count(view_.spec.groups, c.name, &GroupSpec::apart) > 0;
+        });
     }
     bool any_apart() const {  // hardly ever: then no group is compared with all others
-        if (!any_apart_)
-            any_apart_ = std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(),
-                                     [](GroupSpec const& g) { return !g.apart.empty(); });
+        if (!any_apart_) any_apart_ = std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), [](GroupSpec const& g) { return !g.apart.empty(); });
         return *any_apart_;
     }
     // Is `n` where it belongs: the preferred node, or, of one without, any that those it is kept apart from leave to it.
@@ -231,9 +211,7 @@ private:
         if (!g.with.empty() || !g.companions.places) return nullptr;
         for (GroupSpec const* c : companions_of(view_.spec, g)) {
             GroupDecision const* const d = c == &g ? nullptr : decided(*c);
-            if (d && d->owner == node && !d->draining_to && d->wanted_online && old_copy(*c, decision(), other(node)) &&
-                able(*c, node))
-                return c;
+            if (d && d->owner == node && !d->draining_to && d->wanted_online && old_copy(*c, decision(), other(node)) && able(*c, node)) return c;
         }
         return nullptr;
     }
@@ -251,8 +229,7 @@ private:
         plan_.reasons.back().for_obstacle = true;
     }
 
-    // First owner: the preferred, else the first possible node of the file that is up; with `apart`, one without the other group if
-    // there is one.
+    // First owner: the preferred, else the first possible node of the file that is up; with `apart`, one without the other group if there is one.
     GroupDecision& place(GroupSpec const& g, GroupDecision& d) {
         NodeIndex owner = g.preferred.value_or(NodeIndex::a);
         auto const suits = [&](NodeIndex n) { return able(g, n) && !crowded(g, n); };
@@ -284,15 +261,12 @@ private:
 
     std::int64_t oldest(GroupSpec const& g) const { return view_.now.wall_ms - to_ms(g.failover_period); }
     static auto& time_of(auto& entry) {
-        if constexpr (requires { entry.wall_ms; })
-            return entry.wall_ms;
-        else
-            return entry;
+        if constexpr (requires { entry.wall_ms; }) return entry.wall_ms;
+        else return entry;
     }
     bool outdated(auto const& entries, std::int64_t oldest_kept) const {
         auto const from_the_future = [this](auto const& e) { return time_of(e) > view_.now.wall_ms; };
-        return !entries.empty() &&
-               (time_of(entries.front()) <= oldest_kept || std::any_of(entries.begin(), entries.end(), from_the_future));
+        return !entries.empty() && (time_of(entries.front()) <= oldest_kept || std::any_of(entries.begin(), entries.end(), from_the_future));
     }
     // An entry from the future (the clock was set back) would count for ever: it counts from now.
     void forget_old(auto& entries, std::int64_t oldest_kept) const {
@@ -350,8 +324,7 @@ private:
         NodeIndex const self = view_.self;
         GroupDecision const& seen = decision().groups.at(g.name);
         bool const let_go = seen.draining_to == self && among(view_.let_go, g);
-        if (std::string const* const mirror = old_copy(g, decision(), self); mirror && permits_are_over(g))
-            return tell_old_copy(g, seen, *mirror);
+        if (std::string const* const mirror = old_copy(g, decision(), self); mirror && permits_are_over(g)) return tell_old_copy(g, seen, *mirror);
         if (!able(g, self) || !(let_go || permits_are_over(g))) return;
         GroupDecision& d = edit(g);
         NodeIndex const from = d.owner;
@@ -374,9 +347,8 @@ private:
         edit(g).cause = encode_cause(cause);
         ResourceSpec const* const storage = marked_resource(g, mirror);
         ResourceTraits const& traits = (storage ? storage : replicated_resource(g))->traits;
-        auto const needs = traits.mirrored           ? reasons::takeover_needs_newest_replica
-                           : traits.agent_replicates ? reasons::takeover_needs_promotion_score
-                                                     : reasons::takeover_needs_current_copy;
+        auto const needs = traits.mirrored ? reasons::takeover_needs_newest_replica
+                           : traits.agent_replicates ? reasons::takeover_needs_promotion_score : reasons::takeover_needs_current_copy;
         Reason const reason = needs(reason_for(cause), cause.node, mirror);
         because(Severity::critical, g, reason, EventKind::old_copy);
     }
@@ -389,19 +361,15 @@ private:
         ResourceSpec const* const failed = failed_warm_start(g, *here, *there);
         if (!failed) return false;
         auto const groups = optional_move_of(view_.spec, decision(), g, is_optional_move);
-        auto const can_stay = [&](GroupSpec const* c) {
-            return may_stay(*c, *decided(*c)) && !here->failed_groups.contains(c->name);
-        };
+        auto const can_stay = [&](GroupSpec const* c) { return may_stay(*c, *decided(*c)) && !here->failed_groups.contains(c->name); };
         if (groups.empty() || !std::ranges::all_of(groups, can_stay)) return false;
-        GroupCause const cause{Why::warm_start_failed, name(to), failed->name,
-                               there->resources.at(failed->name).message.substr(0, 500)};
+        GroupCause const cause{Why::warm_start_failed, name(to), failed->name, there->resources.at(failed->name).message.substr(0, 500)};
         for (GroupSpec const* c : groups) {
             GroupDecision& d = edit(*c);
             d.draining_to.reset();
             d.cause = encode_cause(cause);
             taken_along_.insert(c);
-            because(Severity::warning, *c, reasons::group_stays_after_warm_start(name(d.owner), reason_for(cause)),
-                    EventKind::move_called_off);
+            because(Severity::warning, *c, reasons::group_stays_after_warm_start(name(d.owner), reason_for(cause)), EventKind::move_called_off);
             plan_.reasons.back().for_obstacle = d.away_by_failure;  // A failback is repeated, with growing delays.
         }
         return true;
@@ -416,8 +384,7 @@ private:
         Report const* r = view_.reports[at(seen.owner)];
         if (!r || r->under != plan_.next.id || !all_stopped(g, *r)) return;
         GroupDecision& d = edit(g);
-        because(Severity::info, g, reasons::group_handed_over(name(d.owner), name(to), describe_cause(d.cause)),
-                EventKind::handed_over);
+        because(Severity::info, g, reasons::group_handed_over(name(d.owner), name(to), describe_cause(d.cause)), EventKind::handed_over);
         d.away_by_failure = d.away_by_failure && (g.preferred ? *g.preferred != to : crowded(g, to));
         if (d.drained_from == to) d.drained_from.reset();
         d.owner = to;
@@ -437,8 +404,7 @@ private:
         d.draining_to.reset();
         std::string const* const storage = old_storage(g, decision(), to);
         bool const lacks_last_copy = storage && marked_resource(g, *storage)->traits.copied;
-        d.cause = encode_cause(lacks_last_copy ? GroupCause{Why::replica_outdated, name(to), *storage}
-                                               : GroupCause{Why::target_unavailable, name(to)});
+        d.cause = encode_cause(lacks_last_copy ? GroupCause{Why::replica_outdated, name(to), *storage} : GroupCause{Why::target_unavailable, name(to)});
         because(Severity::warning, g, reasons::group_move_cancelled(name(to), name(d.owner)), EventKind::move_called_off);
     }
 
@@ -488,19 +454,15 @@ private:
         if (fails_here(g, seen)) {
             Report const& report = *view_.reports[at(owner)];
             if (!may_fail_over(g, seen, report, view_.now.wall_ms) || !can_run(g, seen, to)) return;  // it stays; the owner retries
-            if (leaves_for_obstacle(report, g))
-                leave_obstacle(g, seen, to);
-            else
-                fail_over(g, edit(g), to);
+            if (leaves_for_obstacle(report, g)) leave_obstacle(g, seen, to);
+            else fail_over(g, edit(g), to);
         } else if (leaves_for_checks(g, seen, to)) {
             leave_for_checks(g, edit(g), to);
         } else if (!g.follows_replica.empty()) {
             auto const cause = cause_to_follow(g, to);
-            if (cause && peer_ready(g, to) && can_run(g, seen, to) && !failed_there(g, to))
-                drain(g, edit(g), to, Severity::info, *cause);
-        } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) &&
-                   peer_ready(g, to) && can_run(g, seen, to) && view_.failback_hold(g) == Duration{0} &&
-                   checks_allow_failback(g, to) && !failed_there(g, to) && !flaps(decision(), to, view_.now.wall_ms)) {
+            if (cause && peer_ready(g, to) && can_run(g, seen, to) && !failed_there(g, to)) drain(g, edit(g), to, Severity::info, *cause);
+        } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
+                   view_.failback_hold(g) == Duration{0} && checks_allow_failback(g, to) && !failed_there(g, to) && !flaps(decision(), to, view_.now.wall_ms)) {
             if (view_.failback_objection(g, to)) return;
             GroupCause const cause{g.preferred ? Why::failback_to_preferred : Why::failback_to_keep_apart, name(to)};
             drain(g, edit(g), to, Severity::info, cause, EventKind::failback);
@@ -567,8 +529,8 @@ private:
 
     void fail_over(GroupSpec const& g, GroupDecision& d, NodeIndex to) {
         std::string const resource = view_.reports[at(d.owner)]->failed_groups.at(g.name);
-        bool const is_way_back = !d.failovers.empty() && d.failovers.back().from == to && d.failovers.back().resource == resource &&
-                                 view_.now.wall_ms - d.failovers.back().wall_ms < to_ms(outage_window);
+        bool const is_way_back = !d.failovers.empty() && d.failovers.back().from == to &&
+                                 d.failovers.back().resource == resource && view_.now.wall_ms - d.failovers.back().wall_ms < to_ms(outage_window);
         d.failovers.push_back({view_.now.wall_ms, d.owner, resource});
         d.away_by_failure = d.away_by_failure || home(g, d.owner);
         if (g.failover_backoff && d.failovers.size() > backoff_ledger_size) d.failovers.erase(d.failovers.begin());
@@ -593,19 +555,15 @@ private:
 bool flaps(Decision const& d, NodeIndex n, std::int64_t wall_ms) {
     auto const oldest = wall_ms - to_ms(flap_window);
     auto const& times = d.losses[at(n)];
-    return std::count_if(times.begin(), times.end(), [&](std::int64_t t) { return t > oldest; }) >=
-           static_cast<std::ptrdiff_t>(flaps_at);
+    return std::count_if(times.begin(), times.end(), [&](std::int64_t t) { return t > oldest; }) >= static_cast<std::ptrdiff_t>(flaps_at);
 }
 
-Plan plan(PlanView const& view, Decision const& current) {
-    return Planning(view, current).run();
-}
+Plan plan(PlanView const& view, Decision const& current) { return Planning(view, current).run(); }
 
 Settled::Seen Settled::seen(PlanView const& view) {
     Seen s{view.joined, view.may_take_over, view.peer_stopped, view.now.wall_ms / 1000, view.networks, {}};
     for (std::size_t n = 0; n < s.said.size(); ++n)
-        if (Report const* r = view.reports[n])
-            s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups, hash_of_check_states(*r)};
+        if (Report const* r = view.reports[n]) s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups, hash_of_check_states(*r)};
     return s;
 }
 

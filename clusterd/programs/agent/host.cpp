@@ -1,14 +1,14 @@
 // The agent host's thread, frames and actions. See host.hpp; checks are in checks.cpp.
 #include "clusterd/programs/agent/host.hpp"
 
-#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/agent/single_line.hpp"
 #include "clusterd/programs/agent/alert.hpp"
 #include "clusterd/programs/agent/hook.hpp"
 #include "clusterd/programs/agent/mail.hpp"
-#include "clusterd/programs/agent/single_line.hpp"
-#include "clusterd/wire/lack_facts.hpp"
 #include "config/types.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "resources/commands/installation.hpp"
+#include "clusterd/wire/lack_facts.hpp"
 
 #include <fmt/format.h>
 
@@ -32,8 +32,7 @@ host::State state_of(DriverOutcome const& o) {
 
 bool keeps_driver(ResourceSpec const& was, ResourceSpec const& is) {
     auto const fixed = [&is](AttributeMap::Map attributes) {
-        std::erase_if(attributes,
-                      [&is](auto const& attribute) { return on_change_of(is.type, attribute.first) == OnChange::adjust_driver; });
+        std::erase_if(attributes, [&is](auto const& attribute) { return on_change_of(is.type, attribute.first) == OnChange::adjust_driver; });
         return attributes;
     };
     return was.type == is.type && (was.attributes == is.attributes || fixed(was.attributes) == fixed(is.attributes));
@@ -119,8 +118,7 @@ void AgentHost::run() {
 }
 
 void AgentHost::read_frames() {
-    static thread_local auto const buffer =
-        std::make_unique_for_overwrite<char[]>(host::max_frame);  // only pages that a frame reaches take memory
+    static thread_local auto const buffer = std::make_unique_for_overwrite<char[]>(host::max_frame);  // only pages that a frame reaches take memory
     for (;;) {
         iovec part{buffer.get(), host::max_frame};
         msghdr message{};
@@ -133,10 +131,8 @@ void AgentHost::read_frames() {
             ended_ = true;
             return;
         }
-        auto decoded =
-            message.msg_flags & MSG_TRUNC
-                ? Result<host::Message>(Error{"cannot read a message from the clusterd-worker process: the message is too long"})
-                : host::decode({buffer.get(), static_cast<std::size_t>(n)});
+        auto decoded = message.msg_flags & MSG_TRUNC ? Result<host::Message>(Error{"cannot read a message from the clusterd-worker process: the message is too long"})
+                                                     : host::decode({buffer.get(), static_cast<std::size_t>(n)});
         if (decoded)
             std::visit([this](auto& m) { on(m); }, *decoded);
         else
@@ -198,10 +194,10 @@ void AgentHost::on(host::Forget const& m) {
 void AgentHost::on(host::Action const& m) {
     auto const it = resources_.find(m.resource);
     if (it == resources_.end()) {
-        outbox_.send(worker_fd_, host::ActionDone{m.ticket,
-                                                  m.resource,
-                                                  {ResourceState::unknown,
-                                                   "resource " + m.resource + " isn't known to this cluster-agent process", true}});
+        outbox_.send(worker_fd_, host::ActionDone{
+                                     m.ticket,
+                                     m.resource,
+                                     {ResourceState::unknown, "resource " + m.resource + " isn't known to this cluster-agent process", true}});
         return;
     }
     it->second.waiting.push_back({m, forever});
@@ -237,11 +233,9 @@ void AgentHost::on(host::Look const& m) {
         post([this, name = spec->name, found = std::move(found)]() mutable {
             looking_.erase(name);
             auto const r = resources_.find(name);
-            host::State const* const known =
-                r != resources_.end() && !r->second.running && r->second.known ? &*r->second.known : nullptr;
+            host::State const* const known = r != resources_.end() && !r->second.running && r->second.known ? &*r->second.known : nullptr;
             if (found.lacks.empty() && known && (known->state == ResourceState::failed || known->state == ResourceState::unknown))
-                found.lacks.push_back({.message = "the resource is not confirmed to be offline on this node: " + known->message,
-                                       .next = "see 'clusterctl events'"});
+                found.lacks.push_back({.message = "the resource is not confirmed to be offline on this node: " + known->message, .next = "see 'clusterctl events'"});
             pack_facts_of_lacks(found);
             outbox_.send(worker_fd_, host::Looked{name, std::move(found)});
         });
@@ -277,41 +271,33 @@ void AgentHost::on(host::CopyViewed const& m) {
 }
 
 DriverContext AgentHost::context(std::string const& name, std::uint64_t generation) {
-    return {
-        .guard = guard_,
-        .events = events_,
-        .changed = [this, name, generation](DriverOutcome outcome) { post([=, this] { changed(name, generation, outcome); }); },
-        .may_announce = [end = permit_end_] { return boot_now().ns < end->load(std::memory_order_relaxed); },
-        .permit_end = [end = permit_end_] { return Instant{end->load(std::memory_order_relaxed)}; },
-        .peer_macs =
-            [this] {
+    return {.guard = guard_,
+            .events = events_,
+            .changed = [this, name, generation](DriverOutcome outcome) { post([=, this] { changed(name, generation, outcome); }); },
+            .may_announce = [end = permit_end_] { return boot_now().ns < end->load(std::memory_order_relaxed); },
+            .permit_end = [end = permit_end_] { return Instant{end->load(std::memory_order_relaxed)}; },
+            .peer_macs = [this] {
                 std::lock_guard lock(mutex_);
                 return peer_macs_;
             },
-        .report_stray =
-            [this, name](std::string const& message) { post([=, this] { outbox_.send(worker_fd_, host::Stray{name, message}); }); },
-        .copy_observed =
-            [this, name, generation](Instant sampled, CopyState const& state) {
+            .report_stray = [this, name](std::string const& message) { post([=, this] { outbox_.send(worker_fd_, host::Stray{name, message}); }); },
+            .copy_observed = [this, name, generation](Instant sampled, CopyState const& state) {
                 post([=, this] {
                     auto const it = resources_.find(name);
-                    if (it != resources_.end() && it->second.generation == generation)
-                        outbox_.send(worker_fd_, host::CopySeen{name, sampled, state});
+                    if (it != resources_.end() && it->second.generation == generation) outbox_.send(worker_fd_, host::CopySeen{name, sampled, state});
                 });
             },
-        .copy_view =
-            [this, name] {
+            .copy_view = [this, name] {
                 std::lock_guard lock(mutex_);
                 return copy_views_[name];
             },
-        .extend =
-            [this, name](Instant deadline) {
+            .extend = [this, name](Instant deadline) {
                 post([=, this] {
                     auto const it = resources_.find(name);
                     if (it == resources_.end() || !it->second.running) return;
                     Running& running = *it->second.running;
                     running.deadline = deadline;
-                    outbox_.send(worker_fd_, host::Busy{running.action.ticket, running.action.kind, name,
-                                                        std::max(deadline - boot_now(), Duration{0})});
+                    outbox_.send(worker_fd_, host::Busy{running.action.ticket, running.action.kind, name, std::max(deadline - boot_now(), Duration{0})});
                 });
             }};
 }
@@ -322,10 +308,8 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
     r.waiting.pop_front();
     host::Action const action = r.running->action;
     Instant const deadline = r.running->deadline = boot_now() + action.timeout;  // its time begins when it is its turn
-    if (r.known && r.known->state == ResourceState::online)
-        r.doubted = false;
-    else if (r.known && (r.known->state == ResourceState::failed || !r.known->obstacle.empty()))
-        r.doubted = true;
+    if (r.known && r.known->state == ResourceState::online) r.doubted = false;
+    else if (r.known && (r.known->state == ResourceState::failed || !r.known->obstacle.empty())) r.doubted = true;
     pool_->post([=, this, spec = r.spec, doubted = r.doubted, generation = r.generation, driver = r.driver]() mutable {
         DriverOutcome outcome;
         try {
@@ -353,8 +337,7 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
                     outcome = done ? DriverOutcome{ResourceState::online, {}} : DriverOutcome{ResourceState::failed, done.error()};
             }
         } catch (std::exception const& e) {
-            outcome = {ResourceState::unknown,
-                       fmt::format("resource {}: the driver failed with an internal error: {}", spec->name, e.what()), true};
+            outcome = {ResourceState::unknown, fmt::format("resource {}: the driver failed with an internal error: {}", spec->name, e.what()), true};
         }
         post(
             [=, this, driver = std::move(driver)]() mutable { action_done(name, generation, std::move(driver), action, outcome); });
@@ -375,8 +358,7 @@ void AgentHost::action_done(std::string const& name, std::uint64_t generation, s
     }
     outbox_.send(worker_fd_, host::ActionDone{action.ticket, name, state_of(outcome)});
     if (it != resources_.end() && !it->second.running)
-        if (auto const newer = std::exchange(it->second.overtook, {});
-            newer && (outcome.state == ResourceState::online || is_copy_call(action.kind)) && it->second.generation == generation) {
+        if (auto const newer = std::exchange(it->second.overtook, {}); newer && (outcome.state == ResourceState::online || is_copy_call(action.kind)) && it->second.generation == generation) {
             it->second.known = *newer;
             outbox_.send(worker_fd_, host::Changed{name, *newer});
         }

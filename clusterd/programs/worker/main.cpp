@@ -2,9 +2,9 @@
 // Exit: 0 clean leave, 1 start refused, 2 usage; anything else is a crash that the guard answers with a new worker.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/platform/os/relocation_tables.hpp"
-#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/platform/os/user_namespace.hpp"
 #include "clusterd/programs/worker/farewell/run.hpp"
 #include "clusterd/programs/worker/history/log.hpp"
@@ -12,21 +12,21 @@
 #include "clusterd/programs/worker/votes/vote_memory_file.hpp"
 #include "clusterd/programs/worker/worker.hpp"
 #include "clusterd/wire/config_hash.hpp"
-#include "config/defaults_marker.hpp"
 #include "config/node_name.hpp"
+#include "config/defaults_marker.hpp"
 #include "config/parse.hpp"
 #include "config/text/standard_text.hpp"
 #include "config/types.hpp"
 
+#include <cstdio>
+#include <cstdlib>
 #include <fcntl.h>
+#include <filesystem>
 #include <malloc.h>
 #include <sched.h>
 #include <sodium.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#include <cstdio>
-#include <cstdlib>
-#include <filesystem>
 
 namespace clusterd {
 namespace {
@@ -40,8 +40,7 @@ std::string log_format;  // as --log-format says
 
 int inherited_fd(char const* variable) {
     char const* const text = getenv(variable);
-    if (!text || *text == '\0')
-        refuse(std::string("clusterd-worker cannot be run directly (") + variable + " is not set). Start clusterd instead");
+    if (!text || *text == '\0') refuse(std::string("clusterd-worker cannot be run directly (") + variable + " is not set). Start clusterd instead");
     return std::atoi(text);
 }
 
@@ -54,8 +53,7 @@ Result<std::string> read_file(std::string const& path) {
     if (text->size() <= config_max_bytes) return text;
     std::error_code no_size;  // a device or a FIFO
     auto const size = std::filesystem::file_size(path, no_size);
-    return Error{path + " has " + (no_size ? "too many" : std::to_string(size)) + " bytes, but a configuration may have at most " +
-                 std::to_string(config_max_bytes) + " (4 MiB)"};
+    return Error{path + " has " + (no_size ? "too many" : std::to_string(size)) + " bytes, but a configuration may have at most " + std::to_string(config_max_bytes) + " (4 MiB)"};
 }
 
 bool resumes() {
@@ -72,26 +70,23 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
     };
     auto xml = read_file(options.config);
     if (!xml) return problem(xml.error());
-    bool const committed =
-        stored && users_text(stored->config->xml) == users_text(*xml);  // perhaps by a release that stored files as they were
+    bool const committed = stored && users_text(stored->config->xml) == users_text(*xml);  // perhaps by a release that stored files as they were
     ParseResult parsed;
     if (!stored || !resumes() || xml->size() < long_xml) {  // else the permit would run out meanwhile, for warnings only
         if (!committed) *xml = standard_text(*xml);
         parsed = parse_config(*xml, options.config);
         for (auto const& p : parsed.problems)
             if (p.warning) warnings.push_back(reasons::config_file_warning(format(p, options.config)));
-        if (!parsed.spec)
-            return problem("the configuration is not valid:\n" + make_config(*xml, options.config, Standing::proposed).error());
+        if (!parsed.spec) return problem("the configuration is not valid:\n" + make_config(*xml, options.config, Standing::proposed).error());
     }
-    if (parsed.spec)
-        *xml = stored_text(parsed.rewritten.empty() ? *xml : parsed.rewritten, !stored || stored->config->spec.has_marker);
+    if (parsed.spec) *xml = stored_text(parsed.rewritten.empty() ? *xml : parsed.rewritten, !stored || stored->config->spec.has_marker);
     if (!stored) return std::make_shared<Config const>(Config{hash_config(*xml), *xml, std::move(*parsed.spec)});
     if (!committed && stored->config->xml != *xml) warnings.push_back(reasons::config_file_differs(options.config));
     return stored->config;
 }
 
-// Never fatal: each thing that isn't granted is a warning. First of all: one that follows a dead worker has until the permit's end,
-// also on a busy machine.
+// Never fatal: each thing that isn't granted is a warning. First of all: one that follows a dead worker has until the permit's end, also
+// on a busy machine.
 void claim_promptness(std::vector<Reason>& warnings, bool quiet) {
     mallopt(M_ARENA_MAX, 1);
     os::release_relocation_tables();
@@ -104,8 +99,7 @@ void claim_promptness(std::vector<Reason>& warnings, bool quiet) {
 // The disk's and the store's threads as well: a cycle must not wait for others' work, and a killed worker is gone only when each of
 // its threads has run once more.
 void claim_promptness_of_threads() {
-    rlimit const limit{200'000, 200'000};  // us of real-time CPU without a pause: a bug must not take the machine along. Not before
-                                           // all is read: that may take as long
+    rlimit const limit{200'000, 200'000};  // us of real-time CPU without a pause: a bug must not take the machine along. Not before all is read: that may take as long
     (void)setrlimit(RLIMIT_RTTIME, &limit);
     if ((sched_getscheduler(0) & ~SCHED_RESET_ON_FORK) != SCHED_RR) return;
     sched_param const priority{.sched_priority = 10};
@@ -118,9 +112,7 @@ void refuse_what_needs_root(Spec const& spec) {
     for (auto const& g : spec.groups)
         for (auto const& r : g.resources) {
             TypeInfo const* type = find_type(r.type);
-            if (type && type->needs_root)
-                refuse("resource " + r.name + " is of type " + r.type +
-                       ", which needs root. Start clusterd as root, or remove the resource from the configuration");
+            if (type && type->needs_root) refuse("resource " + r.name + " is of type " + r.type + ", which needs root. Start clusterd as root, or remove the resource from the configuration");
         }
 }
 
@@ -161,17 +153,12 @@ int run(int argc, char** argv) {
     auto const loop = make_loop();
     Worker* worker = nullptr;
     auto store = StateStore::open({.dir = options->state_dir,
-                                   .parse_config =
-                                       [&start](std::string xml) {  // while it is opened only
-                                           auto config = make_config(std::move(xml), "the stored configuration", Standing::counts,
-                                                                     &start.read.second);
-                                           if (config) start.read.first = (*config)->hash;
-                                           return config;
-                                       },
-                                   .on_persisted =
-                                       [&worker](event::Persisted const& e) {
-                                           if (worker) worker->persisted(e);
-                                       }},
+                                   .parse_config = [&start](std::string xml) {  // while it is opened only
+                                       auto config = make_config(std::move(xml), "the stored configuration", Standing::counts, &start.read.second);
+                                       if (config) start.read.first = (*config)->hash;
+                                       return config;
+                                   },
+                                   .on_persisted = [&worker](event::Persisted const& e) { if (worker) worker->persisted(e); }},
                                   *loop);
     if (!store) refuse(store.error());
     auto const& loaded = (*store)->loaded();
@@ -182,10 +169,7 @@ int run(int argc, char** argv) {
     Spec const& spec = (loaded.decision ? loaded.decision->config : node.seed)->spec;
     auto const found = node_for_host_name(spec, options->node);
     if (found) node.self = *found;
-    if (!found)
-        refuse("--node " + options->node + ": there is no such <node> in " +
-               (loaded.decision ? "the committed configuration" : options->config) + "; the nodes are " + spec.nodes[0].name +
-               " and " + spec.nodes[1].name);
+    if (!found) refuse("--node " + options->node + ": there is no such <node> in " + (loaded.decision ? "the committed configuration" : options->config) + "; the nodes are " + spec.nodes[0].name + " and " + spec.nodes[1].name);
     refuse_what_needs_root(spec);
     node.resume = resume_of(start.shared, node.self);
     if (start.shared) {

@@ -1,14 +1,14 @@
 // See worker.hpp.
-#include "clusterd/programs/worker/worker.hpp"
 #include "clusterd/platform/os/own_service.hpp"
+#include "clusterd/programs/worker/worker.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/finishing/finishing_duty.hpp"
-#include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/freeze_duty.hpp"
 #include "clusterd/programs/worker/permit/gates_duty.hpp"
+#include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
 
 #include <cstdlib>
@@ -56,8 +56,7 @@ void Worker::step(Event const& event) {
     enforcement_->sealed_ports().follow(node_.decision(), std::get_if<event::CopyObserved>(&event));
     for (Effect const& effect : effects) {
         breathe();
-        if (auto const* permit = std::get_if<effect::Permit>(&effect))
-            counts_.permit_set(now.mono, permit->end, node_.timing().permit);
+        if (auto const* permit = std::get_if<effect::Permit>(&effect)) counts_.permit_set(now.mono, permit->end, node_.timing().permit);
         if (duties_.withholds(effect)) continue;
         scheduler_.before(effect);
         duties_.before(effect);
@@ -85,8 +84,7 @@ void Worker::observe(Now now, Event const& event) {
         // While a state is unknown, the gate stays as it is. It still closes when the permit expires.
         if (changed->state != ResourceState::unknown) addresses_->resource_changed(changed->resource, changed->state);
         if (changed->state != ResourceState::unknown)
-            connections_.keeper().online(changed->resource,
-                                         changed->state == ResourceState::online && !enforcement_->is_stopping());
+            connections_.keeper().online(changed->resource, changed->state == ResourceState::online && !enforcement_->is_stopping());
         guard_state_->action_ended(changed->action);
     }
     if (auto const* beat = std::get_if<event::HeartbeatReceived>(&event)) fences_->heard({beat->heartbeat.incarnation, now.mono});
@@ -240,16 +238,14 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       recorder_(loop, node_.spec().nodes[at(self_)].name, options_, *store_, counts_, peer_,
                 {.recorded = [this](EventRecord const& event) { wake_api(event); },
                  .send_failover = [this](FailoverRecord const& failover) { replica_->send(sync::History{failover}); },
-                 .failover_received =
-                     [this](FailoverRecord const& failover) { queue_.dispatch(event::SyncReceived{sync::History{failover}}); },
+.failover_received = [this](FailoverRecord const& failover) { queue_.dispatch(event::SyncReceived{sync::History{failover}}); },
                  .send_alert = [this](host::Alert const& alert) { hosts_->alert(alert); },
                  .alert_hangs = [this](std::uint64_t ticket) { hosts_->alert_hangs(ticket); }}),
       plans_(loop, node_, recorder_.history(), [this] { wake_api(); }),
       config_reader_(loop, std::move(start.read)),
       revisions_(loop, node_, peer_),
       metrics_(loop, recorder_, {.snapshot = [this] { return report_->metrics_snapshot(); }, .text_ready = [this] { wake_api(); }}),
-      config_changes_(node_.spec().nodes[at(self_)].name,
-                      {loop, node_, queue_, recorder_, config_reader_, versions_, duties_, self_},
+      config_changes_(node_.spec().nodes[at(self_)].name, {loop, node_, queue_, recorder_, config_reader_, versions_, duties_, self_},
                       [this](effect::CommandUpdate const& update) { api_->server().command_update(update); }),
       jobs_(make_job_processes(loop, std::filesystem::read_symlink("/proc/self/exe").replace_filename("cluster-agent"))),
       duties_(loop, self_, {node_.spec().nodes[0].name, node_.spec().nodes[1].name}, peer_,
@@ -296,12 +292,10 @@ void Worker::create_resource_parts(WorkerStart const& start) {
             .refused = [this](event::ResourceChanged refusal) { queue_.dispatch(std::move(refusal)); },
             .status = [this] { return node_.status(loop_.now()); }});
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
-    managed_mounts_ =
-        std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, options_.state_dir, store_->loaded().decision);
+    managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, options_.state_dir, store_->loaded().decision);
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > loop_.now().mono);
     hosts_->on_stray([this](std::string const& resource, std::string const& message) { on_stray_resource(resource, message); });
-    hosts_->on_alerted(
-        [this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
+    hosts_->on_alerted([this](host::Alerted const& result) { recorder_.alerts().answered(result.ticket, result.error, result.refused); });
 }
 
 void Worker::create_enforcement(guard::Shared* shared) {
@@ -312,12 +306,8 @@ void Worker::create_enforcement(guard::Shared* shared) {
         loop_, *guard_, shared, std::move(gate),
         Enforcement::Callbacks{.permit_to_hosts = [this](effect::Permit const& permit) { hosts_->perform(permit); },
                                .use_address_lifetimes = [this](bool needed) { hosts_->set_gate(!needed); },
-                               .cancel_waiting_starts =
-                                   [this] {
-                                       fences_->emergency_stop();
-                                       duties_.cancel_starts();
-                                   },
-                               .addresses_closed =
+                               .cancel_waiting_starts = [this] { fences_->emergency_stop(); duties_.cancel_starts(); },
+                               .addresses_closed = 
                                    [this] {
                                        hosts_->forget_states(enforcement_->freezable());
                                        addresses_->keeper().nothing_online();
@@ -406,29 +396,16 @@ void Worker::create_duties() {
         api_->server().command_update(update);
     };
     DutyPaths const paths{options_.state_dir, options_.run_dir, options_.key};
-    DutyContext const context{.self = self_,
-                              .loop = loop_,
-                              .node = node_,
-                              .paths = paths,
-                              .recorder = recorder_,
-                              .hosts = *hosts_,
-                              .guard = *guard_,
-                              .standby = *standby_,
-                              .jobs = *jobs_,
-                              .scheduler = scheduler_,
-                              .status = [this] { return report_->status(); },
-                              .readiness = readiness,
-                              .order = order,
-                              .tell = tell,
+    DutyContext const context{.self = self_, .loop = loop_, .node = node_, .paths = paths, .recorder = recorder_, .hosts = *hosts_,
+                              .guard = *guard_, .standby = *standby_, .jobs = *jobs_, .scheduler = scheduler_,
+                              .status = [this] { return report_->status(); }, .readiness = readiness, .order = order, .tell = tell,
                               .key_file_text = [this] { return key_file_text(key_change_->ring()); },
                               .is_system_service = os::is_system_service()};
     for (DutyEntry const& entry : all_duties())
         duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });
     duties_.add("freeze", [&](DutyPost&) { return make_freeze_duty(context, *enforcement_); });
-    duties_.add("finish", [&](DutyPost& post) {
-        return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()});
-    });
+    duties_.add("finish", [&](DutyPost& post) { return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()}); });
 }
 
 Result<Done> Worker::open(StartWarnings const& warnings) {
@@ -444,10 +421,10 @@ Result<Done> Worker::open(StartWarnings const& warnings) {
 }
 
 void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
-    StatusReport::Sources const sources{loop_,         node_,         *store_,      counts_,       recorder_,    versions_,
-                                        observations_, metrics_,      *standby_,    *guard_state_, *hosts_,      *hooks_,
-                                        *fences_,      *enforcement_, *addresses_,  *config_file_, *heartbeats_, *replica_,
-                                        *networks_,    *quorum_,      *key_change_, duties_};
+    StatusReport::Sources const sources{loop_,        node_,         *store_,       counts_,     recorder_,
+                                        versions_,    observations_, metrics_,      *standby_,   *guard_state_,
+                                        *hosts_,      *hooks_, *fences_,      *enforcement_, *addresses_, *config_file_,
+                                        *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_, duties_};
     report_ = std::make_unique<StatusReport>(self_, sources, start_warnings);
 }
 
@@ -460,10 +437,10 @@ Result<Done> Worker::create_api_and_effects() {
     } catch (std::exception const& error) {
         return Error{error.what()};
     }
-    EffectRunner::Uses const for_effects{
-        loop_,         node_,    *store_,        peer_,         queue_,      recorder_, config_changes_,      *guard_,
-        *guard_state_, *hosts_,  *fences_,       *enforcement_, *addresses_, *clients_, heartbeats_->links(), *replica_,
-        *networks_,    *quorum_, api_->server(), *hooks_,       duties_};
+    EffectRunner::Uses const for_effects{loop_,     node_,           *store_,     peer_,         queue_,
+                                         recorder_, config_changes_, *guard_,     *guard_state_, *hosts_,
+                                         *fences_,  *enforcement_,   *addresses_, *clients_,     heartbeats_->links(),
+                                         *replica_, *networks_,      *quorum_,    api_->server(), *hooks_, duties_};
     effects_ = std::make_unique<EffectRunner>(for_effects);
     return Done{};
 }

@@ -1,5 +1,5 @@
-// The command line as the verbs describe it: CLI11 (ADR 0007) behind plain functions that carry its names. Its header costs 8 s of
-// compiling a file; only those include it that read the whole line (command_line, complete, the man pages).
+// The command line as the verbs describe it: CLI11 (ADR 0007) behind plain functions that carry its names. Its header costs 8 s of compiling a file;
+// only those include it that read the whole line (command_line, complete, the man pages).
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ public:
     Argument const& needs(Argument const& other) const;
     Argument const& range(std::int64_t least, std::int64_t most) const;
     Argument const& internal() const;  // The help and the completion leave it out.
-    bool given() const;                // once the line is read
+    bool given() const;  // once the line is read
 
 private:
     CLI::Option* option_;
@@ -40,7 +40,7 @@ public:
     Syntax add_subcommand(std::string const& name, std::string const& help) const;
     void require_subcommand() const;
     Syntax const& internal() const;  // The help and the completion leave it out.
-    bool has_subcommand() const;     // was one given?
+    bool has_subcommand() const;  // was one given?
     // `--name` is an option, NAME an argument. What is given is put into the variable, which outlives the command line.
     Argument add_option(std::string const& name, std::string& value, std::string const& help) const;
     Argument add_option(std::string const& name, std::vector<std::string>& values, std::string const& help) const;

@@ -1,6 +1,6 @@
 // The diagnosis of a status (diagnosis/diagnosis.hpp) for a terminal: with local times, tones, and since when it is so.
-#include "clusterd/diagnosis/problems.hpp"
 #include "clusterd/programs/clusterctl/text/status_text.hpp"
+#include "clusterd/diagnosis/problems.hpp"
 
 #include <algorithm>
 
@@ -39,9 +39,7 @@ std::int64_t diagnosed_since(Status const& s, Diagnosis const& diagnosis, std::i
 }
 
 Concern concern_of(Finding finding) {
-    Tone const tone = finding.severity == Severity::info      ? Tone::plain
-                      : finding.severity == Severity::warning ? Tone::warn
-                                                              : Tone::bad;
+    Tone const tone = finding.severity == Severity::info ? Tone::plain : finding.severity == Severity::warning ? Tone::warn : Tone::bad;
     return {tone, std::move(finding)};
 }
 
@@ -61,8 +59,7 @@ std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {
 
 std::vector<Concern> grouped_concerns(Status const& s, std::int64_t now_ms, std::string const& group) {
     std::vector<Finding> findings = diagnosis_at(s, now_ms).findings;
-    if (!group.empty())
-        std::erase_if(findings, [&group](Finding const& each) { return !each.group.empty() && each.group != group; });
+    if (!group.empty()) std::erase_if(findings, [&group](Finding const& each) { return !each.group.empty() && each.group != group; });
     std::vector<Concern> out;
     for (GroupedProblem& problem : grouped_problems(s, findings)) {
         if (group.empty()) problem.finding.message = message_with_groups(problem);
@@ -73,13 +70,9 @@ std::vector<Concern> grouped_concerns(Status const& s, std::int64_t now_ms, std:
 
 Headline headline(Status const& s, std::int64_t now_ms) {
     Diagnosis const diagnosis = diagnosis_at(s, now_ms);
-    Headline h{diagnosis.severity == Severity::info      ? Tone::good
-               : diagnosis.severity == Severity::warning ? Tone::warn
-                                                         : Tone::bad,
-               diagnosis.headline};
+    Headline h{diagnosis.severity == Severity::info ? Tone::good : diagnosis.severity == Severity::warning ? Tone::warn : Tone::bad, diagnosis.headline};
     if (diagnosis.serving == false && diagnosis.impact != Impact::changing) h.tone = Tone::bad;
-    if (std::int64_t const since = diagnosed_since(s, diagnosis, now_ms); since > 0 && since <= now_ms)
-        h.text += (diagnosis.impact == Impact::none ? ", last change " : ", since ") + local_time(since, now_ms);
+    if (std::int64_t const since = diagnosed_since(s, diagnosis, now_ms); since > 0 && since <= now_ms) h.text += (diagnosis.impact == Impact::none ? ", last change " : ", since ") + local_time(since, now_ms);
     return h;
 }
 

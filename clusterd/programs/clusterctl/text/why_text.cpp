@@ -1,13 +1,13 @@
 #include "clusterd/programs/clusterctl/text/why_text.hpp"
 
-#include "clusterd/core/model/causes.hpp"
-#include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
-#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/text/why_record.hpp"
-#include "clusterd/wire/check_state.hpp"
 #include "clusterd/wire/json_builder.hpp"
 #include "clusterd/wire/rfc3339.hpp"
+#include "clusterd/core/model/causes.hpp"
+#include "clusterd/wire/check_state.hpp"
+#include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <fmt/format.h>
 
@@ -29,12 +29,9 @@ GroupStatus const* group_of(Status const& s, std::string const& name) {
 }
 
 // A node without quorum does not learn where the groups are.
-std::string state_and_place(Status const& s, GroupStatus const& g, std::string_view state, std::int64_t since,
-                            TimeText const& time) {
-    if (s.role == Role::seeking && g.state == GroupState::unknown)
-        return fmt::format("unknown, because {} has no quorum", s.nodes[at(s.self)].name);
-    return fmt::format("{} on {}{}", state, g.owner ? s.nodes[at(*g.owner)].name : "no node",
-                       since > 0 ? " since " + time(since) : "");
+std::string state_and_place(Status const& s, GroupStatus const& g, std::string_view state, std::int64_t since, TimeText const& time) {
+    if (s.role == Role::seeking && g.state == GroupState::unknown) return fmt::format("unknown, because {} has no quorum", s.nodes[at(s.self)].name);
+    return fmt::format("{} on {}{}", state, g.owner ? s.nodes[at(*g.owner)].name : "no node", since > 0 ? " since " + time(since) : "");
 }
 
 std::string on_both_nodes(Status const& s, GroupStatus const& g, ResourceStatus const& r, TimeText const& time) {
@@ -46,18 +43,14 @@ std::string group_now(Status const& s, GroupStatus const& g, TimeText const& tim
     for (auto const& r : g.resources) since = std::max(since, r.report.since_wall_ms);
     std::string text = state_and_place(s, g, spell(g.state), since, time);
     if (g.draining_to) text += fmt::format(", moving to {}", s.nodes[at(*g.draining_to)].name);
-    if (!g.wanted_online)
-        text += "; its requested state is offline";
-    else if (std::ranges::any_of(g.resources, &ResourceStatus::held_offline))
-        text += "; an operator's command keeps resources offline";
-    else if (g.state == GroupState::offline)
-        text += ", but it should be online";
+    if (!g.wanted_online) text += "; its requested state is offline";
+    else if (std::ranges::any_of(g.resources, &ResourceStatus::held_offline)) text += "; an operator's command keeps resources offline";
+    else if (g.state == GroupState::offline) text += ", but it should be online";
     if (g.maintenance_until != 0) text += ", in maintenance";
     if (!g.with.empty()) text += ". It runs on the same node as group " + g.with;
     for (auto const& check : g.checks) {
         auto const state = [&](std::size_t node) { return check.nodes[node] ? spell(check.nodes[node]->state) : "not reported"; };
-        text +=
-            fmt::format(". Check {} is {} on {} and {} on {}", check.label, state(0), s.nodes[0].name, state(1), s.nodes[1].name);
+        text += fmt::format(". Check {} is {} on {} and {} on {}", check.label, state(0), s.nodes[0].name, state(1), s.nodes[1].name);
     }
     for (auto const& r : g.resources)
         if (s.replicated.contains(r.name)) text += fmt::format(". {}: {}", r.name, on_both_nodes(s, g, r, time));
@@ -65,8 +58,7 @@ std::string group_now(Status const& s, GroupStatus const& g, TimeText const& tim
 }
 
 std::string resource_now(Status const& s, GroupStatus const& g, ResourceStatus const& r, TimeText const& time) {
-    std::string text = state_and_place(s, g, r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state),
-                                       r.report.since_wall_ms, time);
+    std::string text = state_and_place(s, g, r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state), r.report.since_wall_ms, time);
     if (r.report.health != Health::none) text += fmt::format(", health {}", spell(r.report.health));
     if (!r.report.message.empty()) text += ": " + r.report.message;
     if (r.held_offline) text += "; its requested state is offline";
@@ -80,11 +72,7 @@ std::string node_now(Status const& s, NodeIndex i) {
     for (auto const& g : s.groups)
         if (g.owner == i) groups += (groups.empty() ? "" : ", ") + g.name;
     bool const stopped = i != s.self && s.facts.peer_stopped_wall_ms != 0;
-    std::string text = fmt::format("{}, owns {}",
-                                   stopped                                   ? "stopped"
-                                   : i != s.self && s.facts.peer_writes_slot ? "running but cut off"
-                                                                             : spell(n.state),
-                                   groups.empty() ? "no group" : groups);
+    std::string text = fmt::format("{}, owns {}", stopped ? "stopped" : i != s.self && s.facts.peer_writes_slot ? "running but cut off" : spell(n.state), groups.empty() ? "no group" : groups);
     if (s.role == Role::seeking) text += " (as last known: this node has no quorum)";
     if (n.paused) text += ", paused";
     if (n.leaving) text += ", being stopped";
@@ -138,13 +126,10 @@ std::string event_lines(EventRecord const& e, bool decided, Paint const& paint, 
     int const indent = columns_of(time) + 4;
     std::string const gap(static_cast<std::size_t>(indent), ' ');
     Tone const tone = e.severity == "info" ? Tone::plain : e.severity == "warning" ? Tone::warn : Tone::bad;
-    std::string out = "  " + paint(tone, time) + "  " +
-                      wrapped(fmt::format("{}: {}{}", e.node, about.empty() ? "" : about + ": ", e.message), paint.width, indent) +
-                      "\n";
+    std::string out = "  " + paint(tone, time) + "  " + wrapped(fmt::format("{}: {}{}", e.node, about.empty() ? "" : about + ": ", e.message), paint.width, indent) + "\n";
     if (!e.evidence.empty()) out += gap + paint(Tone::faint, "facts: ") + wrapped(e.evidence, paint.width, indent + 7) + "\n";
     auto const kind = find_kind(e.kind);
-    if (decided && kind)
-        out += gap + paint(Tone::faint, "rule:  ") + wrapped(std::string(kind->cause), paint.width, indent + 7) + "\n";
+    if (decided && kind) out += gap + paint(Tone::faint, "rule:  ") + wrapped(std::string(kind->cause), paint.width, indent + 7) + "\n";
     return out;
 }
 
@@ -157,33 +142,26 @@ std::string phases_text(FailoverRecord const& f) {
         phases += fmt::format("{}{} {} ms", phases.empty() ? "" : ", ", p.name, p.ms);
     }
     std::string const clients = f.client_ms < 0 ? "" : fmt::format("; clients got no response for {}", for_people(f.client_ms));
-    return fmt::format("It took {}: {}{} (clusterctl failovers {})", for_people(total),
-                       phases.empty() ? "no phases are recorded" : phases, clients, f.id);
+    return fmt::format("It took {}: {}{} (clusterctl failovers {})", for_people(total), phases.empty() ? "no phases are recorded" : phases, clients, f.id);
 }
 
 // The recorded causes, the newest first.
 std::vector<std::string> answer_of(Status const& s, GroupStatus const& g, Why const& why, TimeText const& time) {
     std::vector<std::string> lines;
     if (auto const& e = why.change)
-        lines.push_back(fmt::format("Last change at {}: {}", time(e->time_ms),
-                                    e->resource.empty() ? e->links.cause : e->resource + " " + e->message));
+        lines.push_back(fmt::format("Last change at {}: {}", time(e->time_ms), e->resource.empty() ? e->links.cause : e->resource + " " + e->message));
     if (g.cause.empty() || !g.owner) return lines;
     std::string const when = why.decided ? " at " + time(why.chain[*why.decided].time_ms) : "";
-    char const* const verb = s.role == Role::seeking ? "Last known to be assigned"
-                             : why.change            ? "Before that, assigned"
-                                                     : "Assigned";
+    char const* const verb = s.role == Role::seeking ? "Last known to be assigned" : why.change ? "Before that, assigned" : "Assigned";
     lines.push_back(fmt::format("{} to {}{}: {}", verb, s.nodes[at(g.draining_to.value_or(*g.owner))].name, when, g.cause));
-    if (why.took && !why.took->may_have_succeeded())
-        lines.push_back(fmt::format("Outcome of that move: {} ({})", spell(why.took->outcome), why.took->problem));
+    if (why.took && !why.took->may_have_succeeded()) lines.push_back(fmt::format("Outcome of that move: {} ({})", spell(why.took->outcome), why.took->problem));
     return lines;
 }
 
 void tell_group(Known const& known, GroupStatus const& g, std::int64_t now_ms, Why& why) {
     auto const found = std::ranges::find(g.resources, why.name, &ResourceStatus::name);
     ResourceStatus const* const r = found == g.resources.end() ? nullptr : &*found;
-    auto const now = [&](TimeText const& time) {
-        return r ? resource_now(known.status, g, *r, time) : group_now(known.status, g, time);
-    };
+    auto const now = [&](TimeText const& time) { return r ? resource_now(known.status, g, *r, time) : group_now(known.status, g, time); };
     TimeText const local = [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); };
     why.subject = r ? Subject::resource : Subject::group;
     read_record(known, g, r, why);
@@ -231,20 +209,16 @@ std::optional<Why> find_why(Known known, std::string const& name, std::int64_t n
 }
 
 std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
-    std::string out =
-        paint(Tone::strong, printable(why.name)) + ": " + wrapped(why.now, paint.width, columns_of(why.name) + 2) + "\n";
+    std::string out = paint(Tone::strong, printable(why.name)) + ": " + wrapped(why.now, paint.width, columns_of(why.name) + 2) + "\n";
     for (auto const& line : why.answer) out += wrapped(line, paint.width, 2) + "\n";
     for (auto const& c : why.concerns) out += concern_text(c, paint);
     std::string chain, since;
     for (std::size_t i = 0; i < why.chain.size(); ++i) chain += event_lines(why.chain[i], why.decided == i, paint, now_ms);
     for (auto const& e : why.since) since += event_lines(e, why.change == e, paint, now_ms);
-    auto const section = [&](char const* title, std::string const& lines) {
-        return lines.empty() ? lines : "\n" + paint(Tone::faint, title) + "\n" + lines;
-    };
+    auto const section = [&](char const* title, std::string const& lines) { return lines.empty() ? lines : "\n" + paint(Tone::faint, title) + "\n" + lines; };
     if (why.change) return out + section("RECENT EVENTS", since) + section("THE EARLIER ASSIGNMENT", chain);
     if (why.took) chain += "  " + wrapped(phases_text(*why.took), paint.width, 4) + "\n";
-    out += section(why.decided ? "EVENTS THAT LED TO THIS" : "THE MOVE", chain) +
-           section(why.decided ? "LATER EVENTS" : "RECENT EVENTS", since);
+    out += section(why.decided ? "EVENTS THAT LED TO THIS" : "THE MOVE", chain) + section(why.decided ? "LATER EVENTS" : "RECENT EVENTS", since);
     if (why.chain.empty() && why.since.empty()) out += "\nThe event history contains no related event.\n";
     return out;
 }
@@ -253,22 +227,12 @@ std::string why_json(Why const& why) {
     constexpr std::array words{"cluster", "node", "group", "resource"};
     auto const event = [](EventRecord const& e) { return JsonValue::encoded(event_json(e)); };
     JsonArray concerns;
-    for (auto const& c : why.concerns)
-        concerns.push_back(
-            JsonObject{{"code", cause_info(c.finding.cause).code}, {"what", c.finding.message}, {"todo", c.finding.next}});
-    return JsonObject{{"subject", words[static_cast<std::size_t>(why.subject)]},
-                      {"name", why.name},
-                      {"now", why.now},
-                      {"chain", json_array(why.chain, event)},
+    for (auto const& c : why.concerns) concerns.push_back(JsonObject{{"code", cause_info(c.finding.cause).code}, {"what", c.finding.message}, {"todo", c.finding.next}});
+    return JsonObject{{"subject", words[static_cast<std::size_t>(why.subject)]}, {"name", why.name}, {"now", why.now}, {"chain", json_array(why.chain, event)},
                       {"decided", why.decided ? why.chain[*why.decided].id : JsonValue()},
-                      {"failover", why.took ? JsonValue::encoded(failover_json(*why.took)) : JsonValue()},
-                      {"since", json_array(why.since, event)},
-                      {"concerns", concerns},
-                      {"cause", json_or_null(why.cause)},
-                      {"change", why.change ? event(*why.change) : JsonValue()},
-                      {"answer", why.answer_in_utc}}
-               .text() +
-           "\n";
+                      {"failover", why.took ? JsonValue::encoded(failover_json(*why.took)) : JsonValue()}, {"since", json_array(why.since, event)},
+                      {"concerns", concerns}, {"cause", json_or_null(why.cause)}, {"change", why.change ? event(*why.change) : JsonValue()},
+                      {"answer", why.answer_in_utc}}.text() + "\n";
 }
 
 }  // namespace clusterd::tool

@@ -13,8 +13,7 @@ constexpr std::uint64_t looking = 1;  // the number of an action that only looks
 constexpr std::uint64_t switching_on = std::uint64_t{1} << 62;
 constexpr Duration look_timeout = std::chrono::seconds(20);
 constexpr Duration unfencing_retry = std::chrono::seconds(5);
-constexpr char reported_living_peer_off[] =
-    "the device reported \"off\" while the node was sending heartbeats; check its address and plug";
+constexpr char reported_living_peer_off[] = "the device reported \"off\" while the node was sending heartbeats; check its address and plug";
 
 // The entry for a device whose fencing the peer has survived. A wrong outlet is on again after a reboot, so "on" does not clear it.
 ResourceSpec survived_fencing(ResourceSpec device) {
@@ -24,14 +23,10 @@ ResourceSpec survived_fencing(ResourceSpec device) {
 }  // namespace
 
 Fences::Fences(Loop& loop, Hosts& hosts, NodeIndex self, std::string state_dir, Callbacks callbacks)
-    : loop_(loop),
-      hosts_(hosts),
-      self_(self),
-      callbacks_(std::move(callbacks)),
-      unfencing_(
-          self,
-          {[this](effect::ResourceAction const& e) { hosts_.perform(e); }, callbacks_.refused, callbacks_.note, callbacks_.status,
-           [this] { unfencing_retry_ = loop_.at(loop_.now().mono + unfencing_retry, [this] { unfencing_.retry(); }); }}),
+    : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)),
+      unfencing_(self, {[this](effect::ResourceAction const& e) { hosts_.perform(e); }, callbacks_.refused,
+                        callbacks_.note, callbacks_.status,
+                        [this] { unfencing_retry_ = loop_.at(loop_.now().mono + unfencing_retry, [this] { unfencing_.retry(); }); }}),
       distrusted_(std::move(state_dir)) {}
 
 void Fences::configure(Spec const& spec) {
@@ -101,18 +96,13 @@ void Fences::perform(effect::Fence const& e) {
 Result<Done> Fences::switch_on(std::string const& node) {
     bool any = false, storage = false;
     for (auto const& [name, d] : devices_) {
-        if (d.fencing != 0)
-            return Error{"fence device " + name + " is fencing " + node +
-                         " right now. Wait for the result in 'clusterctl events', then try again"};
+        if (d.fencing != 0) return Error{"fence device " + name + " is fencing " + node + " right now. Wait for the result in 'clusterctl events', then try again"};
         if (d.spec.node != self_) (cuts_only_storage(d.spec.device) ? storage : any) = true;
     }
-    if (!any && storage)
-        return Error{"the fence devices of " + node + " cut only its storage access. " + node +
-                     " unfences itself when clusterd runs there"};
+    if (!any && storage) return Error{"the fence devices of " + node + " cut only its storage access. " + node + " unfences itself when clusterd runs there"};
     if (!any) return Error{"there is no <fence node=\"" + node + "\"> in the configuration. Power on " + node + " manually"};
     for (auto const& [name, d] : devices_)
-        if (d.spec.node != self_ && !cuts_only_storage(d.spec.device))
-            hosts_.perform(effect::ResourceAction{ActionKind::stop, name, switching_on, d.spec.timeout});
+        if (d.spec.node != self_ && !cuts_only_storage(d.spec.device)) hosts_.perform(effect::ResourceAction{ActionKind::stop, name, switching_on, d.spec.timeout});
     return Done{};
 }
 
@@ -123,10 +113,8 @@ bool Fences::take(event::ResourceChanged const& e) {
     Device& d = it->second;
     if (e.action == switching_on) {
         bool const done = e.state == ResourceState::offline && e.message == "on";
-        if (done)
-            callbacks_.note(Severity::info, reasons::fence_powered_on(d.spec.device.name));
-        else
-            callbacks_.note(Severity::warning, reasons::fence_power_on_failed(d.spec.device.name, e.message));
+        if (done) callbacks_.note(Severity::info, reasons::fence_powered_on(d.spec.device.name));
+        else callbacks_.note(Severity::warning, reasons::fence_power_on_failed(d.spec.device.name, e.message));
         return true;
     }
     d.shown.message = e.message;
@@ -134,17 +122,13 @@ bool Fences::take(event::ResourceChanged const& e) {
         take_check(d, e);
     } else if (d.fencing != 0 && e.action == looking + d.fencing) {
         d.off.at = loop_.now().mono;
-        if (e.state == ResourceState::online && !e.message.empty())
-            callbacks_.note(Severity::warning, reasons::fence_power_on_failed(d.spec.device.name, e.message));
-        // Offline: the node may still be running (fence_device.hpp). This node was alone before it asked, so the peer's permit is
-        // over by then. That is not so if the devices are the third vote, because the peer then renews its own permit.
+        if (e.state == ResourceState::online && !e.message.empty()) callbacks_.note(Severity::warning, reasons::fence_power_on_failed(d.spec.device.name, e.message));
+        // Offline: the node may still be running (fence_device.hpp). This node was alone before it asked, so the peer's permit is over by then.
+        // That is not so if the devices are the third vote, because the peer then renews its own permit.
         if (e.state == ResourceState::offline && breaks_ties_) d.shown.message = text_of(reasons::fence_agent_may_not_cut_power());
-        if (e.state == ResourceState::offline && !breaks_ties_)
-            d.confirmation = loop_.at(d.asked + permit_, [this, name = e.resource] { report(devices_.at(name), true); });
-        else if (e.state == ResourceState::online && !cuts_only_storage(d.spec.device))
-            confirm_when_silent(d);
-        else
-            report(d, e.state == ResourceState::online);
+        if (e.state == ResourceState::offline && !breaks_ties_) d.confirmation = loop_.at(d.asked + permit_, [this, name = e.resource] { report(devices_.at(name), true); });
+        else if (e.state == ResourceState::online && !cuts_only_storage(d.spec.device)) confirm_when_silent(d);
+        else report(d, e.state == ResourceState::online);
     }
     return true;
 }
@@ -155,18 +139,15 @@ void Fences::take_check(Device& d, event::ResourceChanged const& e) {
     if (d.fencing != 0) return;
     bool const responds = e.state == ResourceState::offline || e.state == ResourceState::online;
     bool const off = responds && e.message == fence_status_off;
-    if (d.distrusted && responds && !off && peer_life_.at > loop_.now().mono - suspect_ &&
-        !distrusted_.contains(survived_fencing(d.spec.device))) {
+    if (d.distrusted && responds && !off && peer_life_.at > loop_.now().mono - suspect_ && !distrusted_.contains(survived_fencing(d.spec.device))) {
         d.distrusted = false;
         distrusted_.set(d.spec.device, false);
     }
     if (responds) d.shown.message = d.distrusted ? reported_living_peer_off : "";
     FenceState const now = responds && !d.distrusted ? FenceState::ready : FenceState::failed;
     FenceState const was = std::exchange(d.shown.state, now);
-    if (now != was && now == FenceState::failed)
-        callbacks_.note(Severity::warning, problem_of(d));
-    else if (now != was && was == FenceState::failed)
-        callbacks_.note(Severity::info, reasons::fence_device_responds(d.spec.device.name));
+    if (now != was && now == FenceState::failed) callbacks_.note(Severity::warning, problem_of(d));
+    else if (now != was && was == FenceState::failed) callbacks_.note(Severity::info, reasons::fence_device_responds(d.spec.device.name));
     d.off.at = loop_.now().mono;
     d.comparison.reset();
     if (off && !d.distrusted) compare_check(d);
@@ -177,20 +158,16 @@ void Fences::compare_check(Device& d) {
     d.comparison = loop_.at(loop_.now().mono + suspect_ / 2, [this, name = d.spec.device.name] {
         Device& device = devices_.at(name);
         OffVerdict const verdict = judge_off_report(device.off, peer_life_, loop_.now().mono, suspect_);
-        if (verdict == OffVerdict::contradicted)
-            distrust(device);
-        else if (verdict == OffVerdict::restarted)
-            look_at(device, loop_.now().mono);
-        else
-            compare_check(device);
+        if (verdict == OffVerdict::contradicted) distrust(device);
+        else if (verdict == OffVerdict::restarted) look_at(device, loop_.now().mono);
+        else compare_check(device);
     });
 }
 
 // A device may report early, so the heartbeats have until the timeout to stop.
 void Fences::confirm_when_silent(Device& d) {
     Instant const now = loop_.now().mono;
-    if (d.off.asked_about == 0)
-        d.off.asked_about = peer_life_.incarnation;  // A new worker cannot tell that the peer has restarted.
+    if (d.off.asked_about == 0) d.off.asked_about = peer_life_.incarnation;  // A new worker cannot tell that the peer has restarted.
     OffVerdict const verdict = judge_off_report(d.off, peer_life_, now, suspect_);
     if (verdict == OffVerdict::silent || verdict == OffVerdict::restarted) return report(d, true);
     if (verdict == OffVerdict::contradicted && now >= d.asked + d.spec.timeout) {
@@ -216,8 +193,7 @@ void Fences::distrust(Device& d) {
 
 Reason Fences::problem_of(Device const& d) const {
     std::string const& name = d.spec.device.name;
-    return d.distrusted ? reasons::fence_device_contradicted(name, peer_name_)
-                        : reasons::fence_device_unresponsive(name, d.shown.message);
+    return d.distrusted ? reasons::fence_device_contradicted(name, peer_name_) : reasons::fence_device_unresponsive(name, d.shown.message);
 }
 
 void Fences::report(Device& d, bool fenced) {

@@ -8,13 +8,12 @@ namespace clusterd {
 
 namespace {
 
-constexpr std::uint64_t look_id = 0;                     // the core's requests count from 1
-constexpr Duration kept_for = std::chrono::seconds(10);  // for the configuration that is to name it
+constexpr std::uint64_t look_id = 0;                                            // the core's requests count from 1
+constexpr Duration kept_for = std::chrono::seconds(10);                         // for the configuration that is to name it
 
 }  // namespace
 
-NextDisk::NextDisk(Loop& loop, std::string node, std::string peer, Callbacks callbacks)
-    : loop_(loop), node_(std::move(node)), peer_(std::move(peer)), callbacks_(std::move(callbacks)) {}
+NextDisk::NextDisk(Loop& loop, std::string node, std::string peer, Callbacks callbacks) : loop_(loop), node_(std::move(node)), peer_(std::move(peer)), callbacks_(std::move(callbacks)) {}
 NextDisk::~NextDisk() = default;
 
 std::optional<std::vector<QuorumSeen>> NextDisk::look(QuorumPlace const& place, bool first, bool last) {
@@ -28,11 +27,9 @@ std::optional<std::vector<QuorumSeen>> NextDisk::look(QuorumPlace const& place, 
         peer_asks_ = both_ask;
     }
     auto const in_vain = [&place](std::string const& node, char const* why) { return QuorumSeen{node, place.path, 0, why}; };
-    if (asked_ && asked_ != place)
-        return std::vector{in_vain(node_, "another operator has started to check a different third vote. Try again")};
+    if (asked_ && asked_ != place) return std::vector{in_vain(node_, "another operator has started to check a different third vote. Try again")};
     if (looking() && !last) return {};  // without asked_ it lasted too long, and all is forgotten
-    constexpr char const* silent =
-        "the node did not report in time whether the third vote is readable. The access may hang on that node";
+    constexpr char const* silent = "the node did not report in time whether the third vote is readable. The access may hang on that node";
     return std::vector{own_ ? *own_ : in_vain(node_, silent), theirs_ ? *theirs_ : in_vain(peer_, silent)};
 }
 
@@ -69,10 +66,7 @@ bool NextDisk::take(Event const& event) {
 }
 
 void NextDisk::refuse(QuorumPlace const& place) {
-    callbacks_.tell(
-        peer_line(PeerMessage::quorum_disk_result,
-                  quorum_seen_json({node_, place.path, 0,
-                                    "an operator on the other node is checking a different third vote right now. Try again"})));
+    callbacks_.tell(peer_line(PeerMessage::quorum_disk_result, quorum_seen_json({node_, place.path, 0, "an operator on the other node is checking a different third vote right now. Try again"})));
 }
 
 void NextDisk::open(QuorumPlace const& place) {
