@@ -1,4 +1,4 @@
-// What the defaults of 0.6 give every resource, so that hand-written XML is as safe as what `protect` writes. Pure.
+// The defaults of every resource, so that hand-written XML is as safe as what `protect` writes. Pure.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"

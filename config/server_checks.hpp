@@ -1,4 +1,4 @@
-// What the defaults of 0.7 give the servers of shares and print queues. Pure.
+// The default health checks of the servers of shares and print queues. Pure.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"

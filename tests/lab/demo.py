@@ -58,7 +58,7 @@ def play(lab):
     for node in (alpha, beta):
         node.start()
     if run.settled() != "alpha":  # On a busy machine, alpha may have waited for beta's first answer for too long.
-        alpha.ctl("move", "web", "--to", "alpha", check=True)
+        wait_for("the move to alpha", lambda: alpha.ctl("move", "web", "--to", "alpha").returncode == 0, limit=60, every=0.5)
         run.settled("alpha")
     uploads = demo_uploads.Uploads(lab)
     with uploads.running():

@@ -278,7 +278,7 @@ REASON(offline_owner_unreachable, "node",
 REASON(move_done, "group node milliseconds",
        "{group} is online on {node}: the service was down for {milliseconds} ms",
        "The move has finished. The downtime begins with the stop of the first resource, and ends when all resources are online again. "
-       "With the defaults of 0.6, it lasts until the group's web pages give their usual answers.",
+       "It lasts until the group's web pages give their usual answers.",
        "No action is needed.")
 
 REASON(move_done_without_downtime, "group node",
