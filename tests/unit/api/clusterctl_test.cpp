@@ -294,7 +294,11 @@ TEST(Clusterctl, EventsStandByTheirTimeAndEachNodesInItsOwnOrder) {
 TEST(Clusterctl, FenceOnWaitsForTheDevice) {
     FakeDaemon daemon;
     daemon.on_loop([&] {
-        daemon.backend.on_switch = [&] { daemon.record({"e1", 1'764'000'000'000, "alpha", "info", "", "", "power-beta has switched its node on", "fence-device"}); };
+        daemon.backend.on_switch = [&] {
+            EventRecord powered{"e1", 1'764'000'000'000, "alpha", "info", "", "", "power-beta has switched its node on", "fence-device"};
+            powered.code = "fence-powered-on";
+            daemon.record(powered);
+        };
     });
     Ran const r = run({"fence", "on", "beta", "--socket", daemon.socket()});
     EXPECT_EQ(r.out, "beta is powered on\n") << r.err;
