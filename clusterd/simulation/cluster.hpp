@@ -105,7 +105,7 @@ struct Setup {
     int links = 1;
     std::array<double, 2> rate{1.0, 1.0};       // of each node's clock
     bool initial_disk = true;                   // the disk was made by `quorum init`
-    // Without cues (core/membership/cue.hpp), each node takes its peer for version 0.2.0 and never rests. Recorded runs rely on that.
+    // Without cues (core/membership/cue.hpp), no node ever rests. Recorded runs rely on that.
     bool carries_cues = false;
 };
 

@@ -55,7 +55,8 @@ void Cluster::thaw_resources(Machine& owner) {
 void Cluster::note_start_for_frozen_peer(Machine const& starter, std::string const& resource) {
     Machine& peer = machine(other(starter.self));
     GroupSpec const* const group = peer.frozen_since == forever ? nullptr : find_by_name(peer.config->spec, resource).group;
-    if (group == nullptr) return;
+    // A machine that was paused may also start what its peer still runs, and nothing tells the peer.
+    if (group == nullptr || excused(starter.self)) return;
     for (ResourceSpec const& member : group->resources) peer.running.at(member.name).is_outdated = true;
     probe("a group was taken from a node with frozen resources");
 }

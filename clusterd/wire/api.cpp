@@ -112,7 +112,6 @@ DecisionId decision_in(Fields const& in) {
     return {id.count("term"), id.count("index")};
 }
 
-// Versions before 0.3.0 ignore these members.
 void add_links(json::object& event, EventLinks const& links) {
     add_decision(event, links.decision);
     if (!links.cause.empty()) event["cause"] = links.cause;

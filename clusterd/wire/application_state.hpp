@@ -21,7 +21,7 @@ struct StateOrder {
     std::string xml = {}, state_directory = {};
     Texts groups = {};
     std::vector<SeenWrite> writes = {};          // They are added to those in the state directory.
-    std::optional<bool> compares_services = {};  // A worker of 0.6.0 would misread the answers about them.
+    std::optional<bool> compares_services = {};  // Unused, but a worker of 0.7.0 sends it.
 };
 
 // Where a group's state could appear next.
@@ -85,7 +85,7 @@ using StandbyDirectories = std::vector<StandbyDirectory>;
 // A unit that has failed because a path was sealed.
 struct SealVictim {
     std::string path = {}, unit = {};
-    std::string remedy = {};  // It is empty, but a worker of 0.6.0 expects it.
+    std::string remedy = {};  // It is empty, but a worker of 0.7.0 expects it.
 };
 
 }  // namespace clusterd::procedures

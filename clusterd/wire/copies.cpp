@@ -29,7 +29,7 @@ CopyTexts read_copy_texts(Reader& in) {
     return texts;
 }
 
-// Version 0.2.0 accepts no further fields, but it ignores attributes that it does not know. So later fields travel as attributes.
+// Version 0.7.0 accepts no further fields, but it ignores attributes that it does not know. So later fields travel as attributes.
 constexpr auto added_copy_flags = std::to_array<std::pair<char const*, bool CopyState::*>>({
     {" foreign", &CopyState::foreign},
     {" foreign-server", &CopyState::foreign_server},

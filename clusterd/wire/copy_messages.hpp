@@ -1,5 +1,5 @@
 // What the driver of a copied <data>, the duty `copies` and its job tell each other, as JSON (docs/internals/data.md).
-// A member is optional if version 0.4.0 lacks it, because its worker may start a newer job.
+// A new member must be optional, because the worker of the last release may start a newer job.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

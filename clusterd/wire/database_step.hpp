@@ -65,7 +65,7 @@ struct DatabaseRequest {
     // The ends of each link. A released server cannot listen on the peer's addresses, which its copied files may name.
     std::vector<std::string> own_addresses = {};
     std::vector<std::string> peer_addresses = {};
-    std::optional<std::string> aside = {};  // The other name of the data directory. Version 0.3.0 chooses one itself.
+    std::optional<std::string> aside = {};  // The other name of the data directory.
     std::optional<std::vector<MachineNeed>> needs = {};
 };
 

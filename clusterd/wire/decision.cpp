@@ -21,8 +21,7 @@ constexpr std::size_t least_group = 28;  // bytes: an empty name, four of one by
 
 enum : std::uint8_t { wanted_online = 1, away_by_failure = 2, has_draining_to = 4, has_drained_from = 8, all_flags = 15 };
 
-// A resource on probation is listed among the `fail` orders, with this prefix. No resource can have such a name, so a node of
-// version 0.3.0 reads the decision and ignores the entry.
+// A resource on probation is listed among the `fail` orders, with this prefix. No resource can have such a name.
 constexpr char probation_prefix = '?';
 
 std::map<std::string, std::uint64_t> with_probations(std::map<std::string, std::uint64_t> orders, std::set<std::string> const& resources) {

@@ -27,7 +27,7 @@ struct Fact {
     bool paired = false;
     std::string group = {};
     std::string resource = {};
-    std::optional<std::int64_t> installed_ms = {};  // When this version of a package was installed. Version 0.6.0 does not say.
+    std::optional<std::int64_t> installed_ms = {};  // When this version of a package was installed.
 };
 
 struct Acknowledgement {

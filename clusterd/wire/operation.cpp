@@ -84,11 +84,8 @@ std::string_view word_for(State state) {
     return state == State::timed_out ? "timed-out" : boost::describe::enum_to_string(state, "");
 }
 
-// Version 0.3.0 refuses an order with a member that it does not know.
 std::string order_json(Order const& order) {
-    boost::json::object members = json_fields::object_of(order);
-    if (!order.force) members.erase("force");
-    return json_fields::write(members);
+    return json_fields::write(json_fields::object_of(order));
 }
 
 std::string operation_json(Operation const& operation) {

@@ -42,7 +42,7 @@ enum class StepKind : std::uint8_t {
     freeze,
     arrive,
     measure,
-    // The migration of the applications of one owner, in this order. Version 0.4.0 cannot read these.
+    // The migration of the applications of one owner, in this order.
     survey,
     provide,
     separate,
@@ -133,7 +133,6 @@ struct Operation {
     std::string paused = {};  // The node that it has paused.
     bool needs_reboot = false;
     std::vector<std::string> earlier_failovers = {};
-    // Version 0.3.0 drops these two when it changes the record.
     std::optional<std::vector<NodeCheck>> checks = {};
     std::optional<std::string> tried_versions = {};  // The first node's packages, until the update is over.
     std::optional<Migration> migration = {};

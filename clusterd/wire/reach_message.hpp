@@ -1,4 +1,4 @@
-// What a node tells its peer after each round of probes (programs/worker/reach/). Versions up to 0.6.0 send and read none.
+// What a node tells its peer after each round of probes (programs/worker/reach/).
 #pragma once
 
 #include "clusterd/core/model/events.hpp"

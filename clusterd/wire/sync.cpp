@@ -51,7 +51,7 @@ void write(Writer& w, sync::CommandForward const& m) {
     w.enumeration(m.command.verb);
     w.string(clip(m.command.target, max_name));
     w.string(clip(m.command.to, max_name));
-    // `force` is sent in the flag that the verb does not use, which version 0.3.0 ignores.
+    // `force` is sent in the flag that the verb does not use.
     w.boolean(m.command.drain || (m.command.force && m.command.verb == Verb::resume));
     w.boolean(m.command.failback || (m.command.force && m.command.verb != Verb::resume));
     w.string(clip(m.command.user, max_name));

@@ -79,7 +79,7 @@ struct GroupRun {
     bool is_unchanged = false;
 };
 
-// The standby's message to the owner. It extends a TrialReport, which is all that version 0.3.0 sends and reads.
+// The standby's message to the owner. It extends a TrialReport.
 struct StandbyReport {
     std::vector<GroupTrial> groups = {};
     bool postponed = false;

@@ -304,7 +304,7 @@ void SpecBuilder::check_possible() {
         for (ResourceSpec const& resource : group.resources) {
             for (std::size_t i = 0; i < 2; ++i) group.possible[i] = group.possible[i] && resource.possible[i];
         }
-        // Only for groups that version 0.1.0 refused: the others must mean the same to a peer that still runs it.
+        // Only for groups that could run nowhere otherwise, so that every stored configuration keeps its meaning.
         if (!group.possible[0] && !group.possible[1] && has_alternatives_on(group, 0) && has_alternatives_on(group, 1))
             group.possible = {true, true};
         std::string const what = "<group name=" + quoted(group.name) + ">: ";

@@ -16,7 +16,7 @@ bool is_interface_name(std::string_view text);
 struct NodeInterface {
     std::string node, interface;
 };
-// Empty unless the text is exactly two words of the form NODE=NAME. A single such word is an interface's name, as in version 0.1.0.
+// Empty unless the text is exactly two words of the form NODE=NAME. A single such word is an interface's name.
 std::vector<NodeInterface> per_node_interfaces(std::string_view text);
 
 // The name that the attribute gives the interface on this node. Empty if the attribute is empty.

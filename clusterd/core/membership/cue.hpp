@@ -19,7 +19,7 @@ struct Cue {
     bool operator==(Cue const&) const = default;
 };
 
-// A cue travels in the time of an empty greeting, which versions up to 0.2.0 set to zero and ignore.
+// A cue travels in the time of an empty greeting.
 inline Echo greeting_with(Cue cue) {
     return {.incarnation = 0, .sent = Instant{static_cast<std::int64_t>(cue.turn) + (cue.willing ? 4 : 0)}};
 }

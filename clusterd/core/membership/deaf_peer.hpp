@@ -9,7 +9,7 @@ namespace clusterd {
 // The movable groups that a node runs or is about to start, with one bit for each of the first 64 in the configuration.
 using Claims = std::uint64_t;
 
-// Claims travel in the addressee of an empty offer, which version 0.2.0 sets to zero and ignores.
+// Claims travel in the addressee of an empty offer.
 inline Offer offer_with_claims(Claims claims) {
     return {.term = 0, .to = claims};
 }

@@ -1,6 +1,6 @@
 // Open questions and operators' orders about the two copies of a replicated resource (docs/internals/replication.md).
 //
-// They are stored as properties of the CopyRecord, which version 0.2.0 carries along without reading them.
+// They are stored as properties of the CopyRecord.
 #pragma once
 
 #include "clusterd/core/model/copies.hpp"

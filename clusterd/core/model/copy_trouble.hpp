@@ -1,4 +1,4 @@
-// What keeps a copy's server from working, in its driver's words. The texts are attributes, which version 0.2.0 ignores.
+// What keeps a copy's server from working, in its driver's words. The texts are attributes.
 #pragma once
 
 #include "clusterd/core/model/copy_orders.hpp"

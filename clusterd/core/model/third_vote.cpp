@@ -94,7 +94,7 @@ Duration fencing_head_start(Spec const& spec, NodeIndex node) {
     return total;
 }
 
-// The turns of the fit nodes are those of version 0.2.0. Each turn is at least a head start after every earlier turn of the peer.
+// Each turn is at least a head start after every earlier turn of the peer.
 Duration fencing_turn(Spec const& spec, NodeIndex node, FencingPlace place, bool fit) {
     Duration const own = fencing_head_start(spec, node);
     Duration const both = own + fencing_head_start(spec, other(node));

@@ -164,7 +164,7 @@ bool way_is_free(PlanView const& view, Decision const& base) {
     return view.may_take_over && std::none_of(base.making_way.begin(), base.making_way.end(), may_run_there);
 }
 
-// One disk can take the place of another without a suspension (vote_list.cpp), and version 0.1.0 knows only that way. But only an
+// One disk can take the place of another without a suspension (vote_list.cpp). But only an
 // unused disk gets the vote in that way, so a change that may be rolled back, and the rollback itself, suspend the vote.
 bool swaps_disks_directly(Command const& command, Decision const& draft) {
     bool const part_of_trial = command.confirm_ms > 0 || command.config->xml == draft.unconfirmed.previous_xml;

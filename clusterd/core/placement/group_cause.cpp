@@ -23,7 +23,7 @@ struct StoredCauseForm {
 constexpr StoredCauseForm stored_cause_forms[] = {
     {GroupCause::Kind::first_start, "first start"},
     {GroupCause::Kind::moved, "moved by an operator"},
-    {GroupCause::Kind::moved_by_force, "moved by %s with --force"},  // Version 0.3.0 reads it as the next form.
+    {GroupCause::Kind::moved_by_force, "moved by %s with --force"},
     {GroupCause::Kind::moved_by_user, "moved by %s"},
     {GroupCause::Kind::node_lost, "%n is gone"},
     {GroupCause::Kind::newest_replica_lost,

@@ -89,7 +89,7 @@ void Reconciler::give_fresh_start(Now now, Local& local) {
     if (std::exchange(local.failed_during_hold, false)) local.restarts.delay_start(long_ago);
 }
 
-// False for a crash, which has no excuse. An agent host of version 0.6.0 reports one as `broken` if any file has changed.
+// False for a crash, which has no excuse.
 bool Reconciler::take_failed_restart(Now now, Local& local, event::ResourceChanged const& broken, Effects& out) {
     local.outage.follows_upgrade = broken.intervention == Intervention::broken_after_upgrade;
     if (local.hold.seen == Intervention::broken) return true;

@@ -4,7 +4,7 @@
 
 namespace clusterd {
 
-// The owner does not wait for the leader's next decision, which a leader of version 0.3.0 would never make.
+// The owner does not wait for the leader's next decision.
 void Reconciler::follow_probation(Now now, Group const& group, GroupDecision const& decided) {
     for (Local* member : group.members) {
         bool const listed = decided.on_probation.contains(member->spec->name);

@@ -58,7 +58,7 @@ struct Shared {
         0};  // CLOCK_BOOTTIME; 0 or past = none. After none -> valid: GuardClient::permit_began()
     std::atomic<std::int64_t> kill_ns{250'000'000};  // K: the emergency stop starts at permit_end - K
     std::atomic<std::uint32_t> idle{0};  // 1: no resource does, or may do, anything here; written before that changes
-    // CLOCK_BOOTTIME: the last deadline of the stop actions in progress, or 0. It fills what was padding in release 0.1.0.
+    // CLOCK_BOOTTIME: the last deadline of the stop actions in progress, or 0.
     std::atomic<std::uint32_t> stops_until_s{0};
     std::atomic<std::uint64_t> alive{0};             // moves at least once a second while the worker's loop runs
 

@@ -2,8 +2,7 @@
 //
 // A file holds a version of 32 hexadecimal digits, a newline and the object's bytes. A write overwrites a spare file, and then
 // exchanges that file with the object's file. No file ever shrinks, because another program could take the freed blocks. The
-// version therefore contains the object's length, and zeros fill the rest of the file. Nodes ignore such zeros, so version 0.2.0 of
-// the witness can serve the same files.
+// version therefore contains the object's length, and zeros fill the rest of the file. Nodes ignore such zeros.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

@@ -26,7 +26,7 @@ struct DataFacts {
     bool has_files = false;       // The home is complete.
     bool prepared = false;        // This node's own directory has the newest data, and is meant for this home.
     std::string covered_by = {};  // The home that this node has mounted on the path at some time. Its own directory is old.
-    std::optional<DataDetails> details = {};  // Version 0.4.0 sends none.
+    std::optional<DataDetails> details = {};
 
     DataDetails more() const { return details.value_or(DataDetails()); }
 };

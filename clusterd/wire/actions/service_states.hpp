@@ -1,4 +1,4 @@
-// The names and states with which DescribeParts compares the nodes' own services. A node of 0.6.0 answers with empty texts.
+// The names and states with which DescribeParts compares the nodes' own services.
 #pragma once
 
 #include <string>

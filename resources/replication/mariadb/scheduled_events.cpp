@@ -62,7 +62,7 @@ bool ScheduledEvents::scheduler_is_wanted(bool configured) const {
     return state == "ON" || (configured && state != "OFF");
 }
 
-// An event that the primary has not reported yet is new. A primary under version 0.2.0 reports nothing at all.
+// An event that the primary has not reported yet is new.
 std::string ScheduledEvents::wanted_status(Row& event) const {
     if (auto const found = primary_.find(name_of_event(event)); found != primary_.end()) return found->second;
     return !primary_.empty() && event["status"] == "SLAVESIDE_DISABLED" ? "ENABLED" : event["status"];

@@ -218,7 +218,7 @@ void ArchiveHandover::look(ServerView const& view, CopyProperties const& peer, I
         note_progress(view.end.lsn);
         pass_refused_files(deadline);
     }
-    // The primary has another archive_mode, or runs under version 0.2.0.
+    // The primary has another archive_mode.
     unreported_since_ = view.streaming && !peer.contains(archived_key) ? std::min(unreported_since_, boot_now()) : forever;
     bool const unreported = unreported_since_ < boot_now() - std::chrono::seconds(30);
     if (unreported) store({});

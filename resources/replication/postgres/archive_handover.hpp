@@ -10,7 +10,7 @@
 
 namespace clusterd::postgres {
 
-// It has the form of a promotion's slot, so that version 0.2.0 drops it. No promotion gets this name.
+// It has the form of a promotion's slot, but no promotion gets this name.
 inline constexpr char const* archive_slot = "clusterd_ffffffffffffffff";
 
 class ArchiveHandover {

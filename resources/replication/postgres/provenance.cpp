@@ -60,7 +60,7 @@ bool last_start_was_unnumbered(DataDirectory const& directory) {
            !last_start_had(directory, start_setting);
 }
 
-// It is empty under a guard of version 0.2.0.
+// It is empty without a guard.
 std::string seal_serial_path(Installation const& installation) {
     char const* const state = std::getenv("CLUSTERD_STATE_DIR");
     return state != nullptr ? fmt::format("{}/postgres-{}.seal", state, installation.resource) : std::string();

@@ -141,7 +141,7 @@ private:
                             *store_,
                             counts_,
                             peer_,
-                            {.recorded = [](EventRecord const&) {}, .send_failover = {}, .send_alert = {}, .alert_hangs = {}}};
+                            {.recorded = [](EventRecord const&) {}, .send_alert = {}, .alert_hangs = {}}};
     IdleGuard guard_;
     Hosts hosts_{loop, guard_, {}};
     Scheduler scheduler_{loop};

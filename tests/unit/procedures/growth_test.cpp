@@ -65,7 +65,7 @@ public:
     std::array<std::int64_t, 2> disk{old_size, old_size}, reserved{};
     std::int64_t filesystem = mirror_capacity(old_size), wanted = 0;
     std::array<std::int64_t, 2> mirror{filesystem, filesystem};
-    bool is_synchronised = true, has_old_standby = false, loses_link_in_resize = false;
+    bool is_synchronised = true, loses_link_in_resize = false;
     std::string resized_by;
 
 private:
@@ -73,7 +73,6 @@ private:
 
     // The owner is beta.
     void resize(std::size_t node, ResizeMirror const& action) {
-        if (node == 0 && has_old_standby) throw Stop{exit_failed, refusal_of_old_standby};
         if (node == 1 && action.by_standby) {
             is_expected_ = true;
             return;
@@ -103,14 +102,11 @@ TEST(Grow, SurvivesEveryMishap) {
         break_everywhere([kind] { return std::make_unique<GrowthWorld>(kind); });
 }
 
-TEST(Grow, TheOwnerResizesTheMirrorOnlyIfTheStandbyIsTooOld) {
-    for (bool const is_old : {false, true}) {
-        GrowthWorld world(GrownStorage::files);
-        world.has_old_standby = is_old;
-        EXPECT_TRUE(world.play({}));
-        EXPECT_TRUE(world.is_complete());
-        EXPECT_EQ(world.resized_by, is_old ? "beta" : "alpha");
-    }
+TEST(Grow, TheStandbyResizesTheMirror) {
+    GrowthWorld world(GrownStorage::files);
+    EXPECT_TRUE(world.play({}));
+    EXPECT_TRUE(world.is_complete());
+    EXPECT_EQ(world.resized_by, "alpha");
 }
 
 TEST(Grow, TheFilesystemStaysUntilBothNodesHaveTheNewSize) {

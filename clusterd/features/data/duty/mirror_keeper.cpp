@@ -141,7 +141,7 @@ void MirrorKeeper::test_standby() {
     auto const judge = [keeper = weak_from_this(), late](Result<std::string> const& answer) {
         auto const self = keeper.lock();
         if (!self || !self->post_.has_peer() || self->context_.loop.now().mono > late) return;
-        // Version 0.5.0 answers with an error, because it has no such test.
+        // A request that failed says nothing about the disk.
         if (auto const sight = parse_mirror_sight(answer ? *answer : ""); !sight || sight->error.empty())
             self->course_.note_healthy_standby();
         else

@@ -112,11 +112,7 @@ void survey_mirror(MachinePair& pair, GrowthSurvey& survey, std::int64_t file_by
 void resize_from_standby(MachinePair& pair, std::string const& owner, ResizeMirror resize) {
     resize.by_standby = true;
     pair.node(owner).perform(resize);
-    auto const failure = pair.attempt([&] { pair.nodes[pair.nodes[0]->name == owner ? 1 : 0]->perform(resize); });
-    if (!failure) return;
-    if (failure->message.find(refusal_of_old_standby) == std::string::npos) throw Stop{*failure};
-    resize.by_standby.reset();
-    pair.node(owner).perform(resize);
+    pair.nodes[pair.nodes[0]->name == owner ? 1 : 0]->perform(resize);
 }
 
 // A write behind the standby's end would break the connection, so both nodes must have the new size.

@@ -126,7 +126,7 @@ public:
     }
 
 private:
-    // A command without a journal, as that of version 0.3.0, may have ended before it disabled the units.
+    // A command without a journal may have ended before it disabled the units.
     void accept_adopted(PackagedDatabase const& server) {
         order_.addition.subject = server.type;
         if (!order_.desired.attributes.contains("port")) order_.addition.attributes.emplace_back("port", server.port);

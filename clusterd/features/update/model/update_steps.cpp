@@ -138,7 +138,7 @@ Verdict await_whole_pair(Turn const& turn, Duration calm = std::chrono::seconds(
     return turn.is_calm(obstacle, calm) ? Next{} : turn.wait(obstacle);
 }
 
-// The check is no step of its own, because version 0.3.0 cannot read a record with an unknown step.
+// The check is no step of its own, because a peer of 0.7.0 cannot read a record with an unknown step.
 Verdict rejoin_and_check(Turn const& turn) {
     // An offline group's mirror is not marked as outdated, so only this shows that the new kernel cannot run it.
     for (Finding const& warning : turn.view.status.typed_warnings)

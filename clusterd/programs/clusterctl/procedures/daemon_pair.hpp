@@ -17,7 +17,7 @@ public:
     // Throws Stop while another procedure runs on either node.
     DaemonPair(Options const& given, bool yes, Journals journals = Journals::stored);
 
-    // False if a node is down or older than 0.4.0, or if the caller is not root on a node. The journals are then only in memory.
+    // False if a node is down, or if the caller is not root on a node. The journals are then only in memory.
     bool stores_journals() const { return static_cast<bool>(lock_); }
     // The procedure has ended, and other commands may run while this one only waits.
     void unlock() { lock_.reset(); }

@@ -65,10 +65,8 @@ std::optional<FailoverRecord> EventRecorder::record(effect::RecordFailover const
     return recorded;
 }
 
-// A peer before version 0.3.0 ignores the JSON. Its own form has no outcome, so that peer would show any move as a success.
 void EventRecorder::send(FailoverRecord const& failover) const {
-    if (failover.outcome != MoveOutcome::unknown) peer_.send(PeerMessage::event, failover_json(failover));
-    if (failover.may_have_succeeded()) callbacks_.send_failover(failover);
+    peer_.send(PeerMessage::event, failover_json(failover));
 }
 
 void EventRecorder::record(ClientAnswer const& answer) {

@@ -16,7 +16,6 @@ class EventRecorder {
 public:
     struct Callbacks {
         std::function<void(EventRecord const&)> recorded;  // Also called for the peer's events.
-        std::function<void(FailoverRecord const&)> send_failover;
         std::function<void(FailoverRecord const&)> failover_received = [](FailoverRecord const&) {};
         std::function<void(host::Alert const&)> send_alert;
         std::function<void(std::uint64_t ticket)> alert_hangs;

@@ -175,7 +175,7 @@ Readinesses Standby::inspected() const {
 
 Readinesses Standby::both() const {
     Readinesses all = both_;
-    // What a node reports about itself, such as an unusable third vote, is a fact. Version 0.3.0 does not mark it as one.
+    // What a node reports about itself, such as an unusable third vote, is a fact.
     for (auto* const node : {&all.own, &all.peer})
         if (*node)
             for (Finding& lack : (*node)->lacks) lack.definite = lack.definite || lack.resource.empty();

@@ -142,7 +142,6 @@ private:
         if (found == directories_.end()) return reply(copy_json(LeaseAnswer{}));
         CopyFacts const facts = facts_of(found->second);
         bool const may_start = facts.is_owner || facts.is_arriving;
-        // Version 0.4.0 may answer with another error.
         auto const pass_on = [reply](Result<std::string> const& answer) {
             reply(answer && answer->find(not_configured) == std::string::npos ? *answer : copy_json(LeaseAnswer{}));
         };

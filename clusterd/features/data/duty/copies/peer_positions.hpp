@@ -12,7 +12,6 @@ namespace clusterd::copying {
 
 class PeerPositions {
 public:
-    // Version 0.4.0 answers with an error.
     void ask(DutyPost& post, NodeIndex peer, std::function<void()> answered) {
         ++awaited_;
         post.ask(peer, {"copies", "positions", "{}"}, std::chrono::seconds(3),

@@ -79,7 +79,7 @@ void resize_mirror(MirrorRequest const& request, std::optional<MirrorRecord> con
     if (is_alone ? now.has_met_peer() || now.frozen : now.connection != "Connected" || (!now.primary && !by_standby))
         throw std::runtime_error("DRBD's connection or role has changed. See 'clusterctl status'");
     if (now.primary) store_resize_note(name, now);
-    // DRBD may already be copying the new part, because an owner of version 0.6.0 resizes the mirror itself.
+    // DRBD may already be copying the new part.
     if (by_standby && (now.primary || !now.mirrored())) return;
     std::vector<std::string> argv{"drbdadm", "resize", name};
     if (record) argv = {"drbdsetup", "resize", std::to_string(record->number)};

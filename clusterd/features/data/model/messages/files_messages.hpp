@@ -22,7 +22,7 @@ struct SetSetup {
     std::vector<std::string> exclude = {};
     bool reloads = false;
     std::string reload_unit = {};
-    // The floating addresses and the mount points that a standby lacks. A worker of version 0.3.0 sends neither.
+    // The floating addresses and the mount points that a standby lacks.
     std::optional<std::vector<std::string>> addresses = {}, mounts = {};
     bool operator==(SetSetup const&) const = default;
 };

@@ -64,7 +64,6 @@ enum class MirrorStep : std::uint8_t {
     make_source,  // Declares this half of a new mirror to be the data. In two new files, it creates the filesystem instead.
     start,        // Finds the disk, and starts DRBD. A mirror without a record is left alone.
     remove,       // Stops DRBD, and deletes the record. A file whose contents would be erased is deleted.
-    // Version 0.3.0 lacks the following steps.
     inspect_room,  // Fails unless the record's file can have the record's size, or its disk is blank.
     reserve,       // Fills the file's holes. With `file_bytes`, it also holds exactly the room for a half of that size.
     enlarge,       // Enlarges the file or logical volume to `file_bytes`.
@@ -73,10 +72,8 @@ enum class MirrorStep : std::uint8_t {
     expect_verification,
     verify,
     follow_verification,
-    // Version 0.5.0 lacks this step, and enlarges no logical volume.
     measure_room,
-    // Version 0.6.0 lacks this step. It converts the metadata only if the loaded module cannot read it.
-    convert,
+    convert,  // Converts the metadata only if the loaded module cannot read it.
 };
 
 enum class MirrorOverwrite : std::uint8_t { nothing, metadata, everything };
@@ -103,7 +100,7 @@ struct MirrorRequest {
     std::optional<MirrorPosition> required = {};
     std::optional<bool> recheck = {};
     std::optional<bool> is_alone = {};  // `resize` does without the peer.
-    // A primary only expects the `resize`. Version 0.6.0 ignores this, and refuses the step on a standby.
+    // A primary only expects the `resize`.
     std::optional<bool> by_standby = {};
 };
 
@@ -138,7 +135,7 @@ struct MirrorReply {
     std::vector<std::string> used_names = {};
     std::vector<std::int64_t> used_numbers = {};
     std::vector<std::int64_t> used_ports = {};
-    std::optional<bool> has_file = {};        // After `look`. Version 0.3.0, which knows no files, does not send it.
+    std::optional<bool> has_file = {};        // After `look`.
     std::optional<bool> went_backwards = {};  // The half lacks the required position.
     std::optional<std::vector<std::string>> missing_packages = {};  // After `look`.
     std::optional<MirrorVerification> verification = {};            // The duty follows it until it is absent.

@@ -11,7 +11,6 @@ BOOST_DESCRIBE_STRUCT(MirrorSight, (),
                        is_mirrored, is_being_released, has_proof, waited, is_standbys_fault, is_too_slow, is_suspended_by_keeper,
                        is_suspended_by_user, reports_split, settings_fault, addresses, waited_for_any))
 
-// The answer to a test of the standby's disk is a sight, and that of version 0.6.0 lacks these.
 template <>
 inline constexpr std::string_view json_fields::null_when_empty<MirrorSight> =
     " is_suspended_by_keeper is_suspended_by_user reports_split settings_fault addresses waited_for_any_us ";

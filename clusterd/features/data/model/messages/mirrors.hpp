@@ -87,9 +87,6 @@ struct ResizeMirror {
     std::optional<bool> is_alone = {}, by_standby = {};
 };
 
-// A standby of version 0.6.0 answers ResizeMirror with this.
-inline constexpr char const* refusal_of_old_standby = "DRBD's role or connection has changed";
-
 struct StartMirror {
     static constexpr char const* name = "start_mirror";
     using Reply = NoReply;

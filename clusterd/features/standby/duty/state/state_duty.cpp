@@ -166,7 +166,7 @@ private:
         has_seen_change_ = false;
         changes_.expect({}, 0);
         if (!groups_.empty()) paid_until_ = std::min(std::max(paid_until_, now()), now() + state_survey_credit) + state_survey_cost;
-        procedures::StateOrder const order{context_.node.config()->xml, context_.paths.state_dir, groups_, writes_, true};
+        procedures::StateOrder const order{context_.node.config()->xml, context_.paths.state_dir, groups_, writes_};
         survey_job_ = context_.jobs.run("state", procedures::pack(order), state_survey_timeout,
                                         [this, sent = std::ssize(writes_)](Result<std::string> const& line) {
                                             if (take_report(line)) writes_.erase(writes_.begin(), writes_.begin() + sent);

@@ -367,8 +367,6 @@ StateReport survey_state(procedures::StateOrder const& order) try {
         if (GroupSpec const* const group = find_group(*parsed.spec, name); group != nullptr && risk.starts_with(unfinished_prefix))
             GroupStateSurvey(parsed, *parsed.spec, *group).add_unfinished_to(report, risk);
     add_disks_to(report, *parsed.spec, parsed.telling.expected);
-    if (!order.compares_services)
-        std::erase_if(report.parts, [](procedures::ExpectedPart const& part) { return procedures::is_about_a_service(part.name); });
     stamp_paths(report, std::exchange(report.watched, stamped));
     add_question_to(report);
     return report;

@@ -66,13 +66,13 @@ struct Port {
     bool listening = false;                                // A socket of the owner accepts on the floating address.
     std::string listens_on = {};                           // Another address on which the owner listens on this port.
     int owner_status = 0, standby_status = 0;              // The HTTP status that each node got, or 0.
-    std::int64_t valid_from = 0, valid_until = 0;          // Unused, but a peer of 0.3.0 requires them.
+    std::int64_t valid_from = 0, valid_until = 0;          // Unused, but a peer of 0.7.0 requires them.
     std::string failure = {};                              // Why the check failed on the standby.
     PortProbe to_floating = {}, to_owner = {};             // Sent by the standby.
     PortProbe to_standby = {}, as_stranger = {};           // Sent by the owner, from its own and from the floating address.
     std::vector<Admission> owner_admits = {}, standby_admits = {};
     std::int64_t page_size = -1;  // It is known only for a plain GET.
-    int outsider_status = 0;      // Unused, but a peer of 0.3.0 requires it.
+    int outsider_status = 0;      // Unused, but a peer of 0.7.0 requires it.
 };
 
 // A resource whose listening sockets are added to the ports.
@@ -157,14 +157,14 @@ struct Note {
 struct Survey {
     Step step = Step::look;
     std::uint8_t round = 0;          // It tells this round's probes from those of others.
-    bool with_certificates = false;  // Unused, but a peer of 0.3.0 requires it.
+    bool with_certificates = false;  // Unused, but a peer of 0.7.0 requires it.
     bool with_control = false;       // The standby also probes at the owner's own address.
     std::vector<Server> servers = {};
     std::vector<Port> ports = {};
     Network network = {};
     std::string notes_file = {};  // The step clears it if the file cannot be written.
     std::vector<Note> notes = {};
-    std::optional<Inquiry> inquiry = {};  // A peer of 0.3.0 drops it.
+    std::optional<Inquiry> inquiry = {};
 };
 
 std::string survey_json(Survey const& survey);

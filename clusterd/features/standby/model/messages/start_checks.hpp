@@ -51,7 +51,7 @@ struct PreflightOfNode {
     std::vector<std::string> checked = {};
     std::vector<Finding> problems = {};
     std::vector<std::string> absent_secrets = {};                    // The cluster copies these files if the other node has them.
-    std::optional<std::vector<AddressHolder>> address_holders = {};  // Version 0.3.0 leaves it out.
+    std::optional<std::vector<AddressHolder>> address_holders = {};
 };
 struct Preflight {
     std::vector<PreflightOfNode> nodes = {};
