@@ -518,8 +518,12 @@ private:
         Instant const sampled = boot_now();
         proof_.before_look();
         Result<CopyState> found = engine_->look(sampled + timeout);
+        int const looked_at = server_;
         if (auto const process = process_.status()) server_ = process->pid;
         if (!found) return found.failure();
+        // A dying primary loses its replica first. A mark for that would leave no copy to promote.
+        bool const has_lost_replica = found->role == CopyRole::primary && state_.acknowledged && !found->acknowledged;
+        if (has_lost_replica && looked_at != 0 && server_is_exiting(looked_at)) return Error{"the server is exiting"};
         sampled_ = sampled;
         flush_.complete(process_, *found);
         check_history(sampled, *found);

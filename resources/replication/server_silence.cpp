@@ -42,6 +42,16 @@ ServerSilence::Effort effort_of_server(int pid) {
 
 }  // namespace
 
+bool server_is_exiting(int pid) {
+    constexpr int fields_before_flags = 6;
+    constexpr unsigned kernels_exiting_flag = 4;
+    std::istringstream fields(stat_of_server_process(pid));
+    std::string skipped;
+    for (int index = 0; index < fields_before_flags; ++index) fields >> skipped;
+    unsigned flags = 0;
+    return !(fields >> flags) || (flags & kernels_exiting_flag) != 0;
+}
+
 ServerSilence::ServerSilence(ResourceSpec const& resource, Duration hang_timeout)
     : hang_timeout_(hang_timeout),
       peer_address_(replication_settings(resource).peer_address),

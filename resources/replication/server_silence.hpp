@@ -6,6 +6,9 @@
 
 namespace clusterd {
 
+// Whether the process has begun to exit, or is gone. It closes its files before its parent learns of its end.
+bool server_is_exiting(int pid);
+
 class ServerSilence {
 public:
     struct Effort {
