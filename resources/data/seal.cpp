@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/directory_entries.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/seal_mounts.hpp"
 #include "config/file_sets.hpp"
@@ -36,6 +37,15 @@ void make_closed_directory(std::string const& path, mode_t mode) {
 bool has_only_note(std::string const& path) {
     return std::ranges::all_of(std::filesystem::directory_iterator(path),
                                [](auto const& each) { return each.path().filename() == Seal::note_name; });
+}
+
+// Only the empty stand-in for a path that did not exist can be on another filesystem.
+void put_back(std::string const& original, std::string const& path) {
+    if (::rename(original.c_str(), path.c_str()) == 0) return;
+    require_call(errno == EXDEV && std::filesystem::is_empty(original), "restore", path);
+    make_closed_directory(path, 0700);
+    require_call(::chmod(os::path_of_descriptor(open_real_directory(path).get()).c_str(), 0700) == 0, "restore", path);
+    std::filesystem::remove(original);
 }
 
 void lift_with_lock(std::string const& path) {
@@ -185,7 +195,7 @@ void Seal::lift() const {
     bool const is_beside = std::filesystem::is_symlink(original);
     std::filesystem::path const kept = is_beside ? std::filesystem::read_symlink(original) : std::filesystem::path(original);
     if (has_entry(kept) && (!has_entry(path_) || is_placeholder())) {
-        require_call(::rename(kept.c_str(), path_.c_str()) == 0, "restore", path_);
+        put_back(kept, path_);
         if (is_beside && ::unlink(original.c_str()) == 0) ::rmdir(kept.parent_path().c_str());
     }
     for (char const* const name : {"/scratch", "/scratch-work", "/path", "/mount-point"})
