@@ -142,7 +142,8 @@ def served_certificate_expires(run):
         issue_certificate(run.alpha, *days)
         shell(run.alpha, RELOAD)
         reported(run, *wanted)
-    run.alpha.ctl("move", "web", "--to", "beta", check=True)
+    moved = run.alpha.ctl("move", "web", "--to", "beta", check=True, timeout=180).stdout
+    run.expect("still gets" in " ".join(moved.split()), f"the move has not missed the page: {moved}")
     reported(run, ("service-unreachable", "does not listen on that port"))
 
 

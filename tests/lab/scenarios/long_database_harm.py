@@ -12,7 +12,7 @@ from replication.redis_adapter import RedisAdapter, RedisConnection
 from replication.routine import fail_over
 from replication.writer import ADDRESSES
 from runner import scenario
-from tools import alive, end_process
+from tools import alive, end_process, signal_process
 
 LONG_SCRIPT = "local last = redis.call('TIME')[1] + ARGV[1] while redis.call('TIME')[1] + 0 < last do end return 1"
 
@@ -22,10 +22,12 @@ def leave_free(node, mib):
     node.run(["fallocate", "-l", str(space.f_bavail * space.f_frsize - (mib << 20)), "/run/data/filler"])
 
 
-def lose_quorum(pair, primary):
-    server = pair.server(primary)
-    pair.lab.disk(primary.name, "eio")
+def lose_permit(pair, primary):
+    """Beside an outdated copy, the owner has the only vote. Only a stall of its worker ends its permit."""
+    server, (worker,) = pair.server(primary), primary.processes("clusterd-worker")
+    signal_process(worker.pid, signal.SIGSTOP)
     pair.wait("the emergency stop", lambda: not alive(server))
+    signal_process(worker.pid, signal.SIGCONT)
     pair.lab.heal()
 
 
@@ -41,15 +43,15 @@ def snapshots_only():
 
 @scenario(daemons=False, fresh=True)
 def redis_outlives_emergency_stops(run):
-    """With only snapshots, a primary that is killed for a lost quorum keeps every write, and a restored snapshot takes effect."""
+    """With only snapshots, a primary that is killed for a lost permit keeps every write, and a restored snapshot takes effect."""
     with Pair(run, snapshots_only()) as pair:
         primary = pair.settle()
         replica = pair.other(primary)
-        run.step("the standby is cut off, and then the owner")
+        run.step("the standby is cut off")
         pair.lab.disk(replica.name, "eio")
         pair.lab.cut()
         await_copy(pair, replica, "to be outdated", lambda copy: not copy["current"], primary)
-        lose_quorum(pair, primary)
+        lose_permit(pair, primary)
         pair.settle(primary.name)
         run.expect(not pair.check() and not pair.counts["discards"], f"writes are missing, or a copy was kept: {pair.counts}")
 
@@ -57,7 +59,7 @@ def redis_outlives_emergency_stops(run):
         replica.power_cut()
         await_copy(pair, replica, "to be outdated", lambda copy: not copy["current"], primary)
         pair.wait_for_write()
-        lose_quorum(pair, primary)
+        lose_permit(pair, primary)
         pair.wait_for_write()
         run.expect(not pair.check(), "unconfirmed writes are missing")
         replica.power_on()

@@ -5,6 +5,7 @@ import time
 
 from replication import Pair
 from replication.mariadb_adapter import MariadbAdapter, execute
+from replication.pair import is_outvoted
 from replication.postgres_adapter import PASSWORD_FILE, PostgresAdapter, sql
 from replication.postgres_steps import await_copy, await_finding, await_kept, findings, order, outage_of, shell
 from replication.redis_adapter import RedisAdapter, RedisConnection
@@ -203,6 +204,7 @@ def redis_takes_no_writes(run):
             await_headline(pair, primary, "WRITES FAIL", code)
             tell(primary, "CONFIG", "SET", setting, "0")
             run.expect(pair.settle() is primary, "the group has moved")
+        tell(replica, "CONFIG", "SET", "replica-ignore-disk-write-errors", "yes")  # Otherwise a late write would end it.
         for node in (replica, primary):
             forbid_saving(node)
         await_headline(pair, primary, "WRITES FAIL", "MISCONF")
@@ -365,7 +367,7 @@ def postgres_copies_discarded_together(run):
         pair.wait("both marks", lambda: alpha.ctl("status").stdout.count("outdated since") >= 2, every=1)
         alpha.power_cut()
         beta.power_on()
-        pair.wait("both replicas", lambda: sum(each["role"] == "replica" for each in copies()) == 2 and beta.status()["leader"])
+        pair.wait("both replicas", lambda: sum(each["role"] == "replica" for each in copies()) == 2 and is_outvoted(beta.status()))
         beta.ctl("online", "--alone", input="alpha\n", check=True, timeout=180)
         alpha.power_on()
         pair.wait("the step", lambda: "clusterctl copy discard --all --node alpha" in beta.ctl("status").stdout, limit=60, every=1)

@@ -8,6 +8,7 @@ from replication import Pair
 from replication.adapter import DATA
 from replication.mariadb_adapter import MariadbAdapter
 from replication.mariadb_samples import expect_verdict
+from replication.pair import is_outvoted
 from runner import scenario
 from scenarios.long_mariadb import begin_rebuild
 from scenarios.long_mariadb_routine import await_session
@@ -40,6 +41,8 @@ def mariadb_half_rewound_copy_is_never_used(run):
         new.power_cut()
         old.power_on()
         old.run(["sed", "-i", "/^init_file/d", f"{DATA}/my.cnf"])
+        pair.wait("the lost vote", lambda: is_outvoted(pair.status(old)) and pair.copy(old)["incomplete"])
+        run.step(old.ctl("online", "--alone", input=f"{new.name}\n", timeout=180).stderr)
         pair.wait("quorum", lambda: pair.status(old)["leader"] and pair.copy(old)["incomplete"])
         for verb in ("accept-loss", "use"):
             done = old.ctl("copy", verb, "db", input="db\n")

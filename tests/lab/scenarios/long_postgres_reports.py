@@ -3,6 +3,7 @@ import contextlib
 import signal
 
 from replication import Pair
+from replication.pair import is_outvoted
 from replication.postgres_adapter import PostgresAdapter, sql
 from replication.postgres_steps import (
     await_copy,
@@ -68,6 +69,8 @@ def postgres_primary_lost_during_rewind(run):
         await_copy(pair, alpha, "to be unusable", lambda copy: "half rebuilt" in (copy["progress"] or ""))
         for verb in ("accept-loss", "use"):
             pair.wait("a refusal", lambda: "has not finished" in alpha.ctl("copy", verb, "db", input="db\n").stderr)
+        pair.wait("the lost vote", lambda: is_outvoted(alpha.status()))
+        run.step(alpha.ctl("online", "--alone", input="beta\n", timeout=180).stderr)
         pair.wait("advice that can work", lambda: "restore a backup" in alpha.ctl("status").stdout)
         by_hand = shell(pair, alpha, "postgres -c config_file=/dev/null 2>&1 || true")
         run.expect("not a valid data directory" in by_hand, f"a manual start was not refused: {by_hand}")

@@ -30,7 +30,7 @@ def witness_reinstalled(run):
     run_program([*command, "init", HOST, "--directory", directory])
     pair = json.loads(run_program([*command, "add", "lab", "--directory", directory]).stdout)
     witness.repair()
-    expect_cause(run, "quorum-unusable", "does not accept the server's certificate", "clusterctl witness add")
+    expect_cause(run, "quorum-unusable", "does not accept the server's certificate", "clusterctl witness connect")
     witness.give_to_nodes("ca-file", pair["ca_certificate"])
     expect_cause(run, "quorum-unusable", "access is denied")
     witness.give_to_nodes("header-file", pair["header"] + "\n")

@@ -235,7 +235,7 @@ def postgres_operator_chooses(run):
 
         run.step("the outdated copy is refused, until the operator accepts the loss")
         beta.power_on()
-        pair.wait("a refusal", lambda: pair.refuses([beta]))
+        pair.wait("a refusal", lambda: pair.refuses([beta]) and pair.copy(beta)["role"] == "replica")
         pair.accept_loss(beta)
         pair.wait_for_write()
         second = as_postgres(beta, "tail", "-1", f"{adapter.data}/clusterd.promotions").stdout.split()
