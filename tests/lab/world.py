@@ -8,6 +8,7 @@ import os
 import shutil
 import signal
 import subprocess
+import threading
 import time
 
 import config
@@ -22,6 +23,7 @@ from witness import Witness
 BASE = os.environ.get("CLUSTERD_LAB_DIR", "/tmp")
 PREFIX = "clusterd-lab-"
 _numbers = itertools.count(1)
+FAULTS_LOCK = threading.Lock()  # A blackout cuts the power of both nodes at once.
 
 
 class Lab:
@@ -305,12 +307,14 @@ class Lab:
         self.save()
 
     def add_faults(self, rules):
-        self.faults += rules
-        self._apply_faults()
+        with FAULTS_LOCK:
+            self.faults += rules
+            self._apply_faults()
 
     def remove_faults(self, rules):
-        self.faults = [each for each in self.faults if each not in rules]
-        self._apply_faults()
+        with FAULTS_LOCK:
+            self.faults = [each for each in self.faults if each not in rules]
+            self._apply_faults()
 
     def _between(self, sender, receiver, links, verdict):
         for link in links:

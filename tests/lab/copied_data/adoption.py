@@ -71,7 +71,7 @@ class AdoptionFault(Fault):
             return False
         group = self.pair.group(self.owner)
         self.pair.reset_if_failed(group)
-        holders = [node for node in self.pair.nodes if inside(node, GENUINE).exists()]
+        holders = [node for node in self.pair.nodes if os.path.exists(inside(node, GENUINE))]  # A seal raises an error.
         if not group.get("data") and holders and group["owner"] != holders[0].name:
             holders[0].ctl("move", GROUP, "--to", holders[0].name, check=True, timeout=LIMIT_S)
         done = self.owner.ctl(*command, timeout=LIMIT_S)

@@ -46,7 +46,7 @@ def sites_are_asked_by_name(run):
     lines = log.read_text().splitlines()[before:]
     run.step(f"{len(lines)} lines in two minutes")
     run.expect(len(lines) < 40 and not any(" 403 " in line for line in lines), f"the access log has {lines}")
-    run.alpha.ctl("move", "web", "--to", "beta", "--force", check=True)
+    run.alpha.ctl("move", "web", "--to", "beta", "--force", check=True, timeout=180)
     reported(run, ("http-status-changed", "GET http://shop.test:8080/ gets HTTP status 503 instead of 302"))
     run.alpha.ctl("clients", "accept", "web", check=True)
     reported(run, limit=10)
