@@ -69,6 +69,11 @@ Whatever is in {1}/sealed is older.
 
 }  // namespace
 
+std::string folder_beside_seal(std::string const& path) {
+    std::filesystem::path const sealed = path;
+    return sealed.parent_path() / ("." + sealed.filename().string() + ".clusterd");
+}
+
 Seal::Seal(std::string path)
     : path_(std::move(path)), folder_(fmt::format("{}/sealed/{}", data_directory, data_home_name(path_))) {}
 
@@ -127,8 +132,7 @@ void Seal::set_aside() const {
     std::string const name = has_entry(folder_ + "/original") ? dated : "original", kept = folder_ + "/" + name;
     if (::rename(path_.c_str(), kept.c_str()) == 0) return;
     require_call(errno == EXDEV, "move away", path_);
-    std::filesystem::path const path = path_;
-    std::string const beside = path.parent_path() / ("." + path.filename().string() + ".clusterd");
+    std::string const beside = folder_beside_seal(path_);
     make_closed_directory(beside, 0700);
     UniqueFd const parent = open_real_directory(beside);
     struct stat status{};

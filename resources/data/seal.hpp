@@ -55,4 +55,7 @@ void lift_seals_except(std::set<std::string> const& paths, LiftedSeals which);
 // The same for one path, before something else than a driver mounts there.
 void lift_seal_of_mount_point(std::string const& path);
 
+// This folder has what the seal has moved away from a path that is on another filesystem than the seals' records.
+std::string folder_beside_seal(std::string const& path);
+
 }  // namespace clusterd

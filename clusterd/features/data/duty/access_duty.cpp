@@ -81,10 +81,9 @@ private:
     std::set<std::string> groups_to_follow() const {
         std::set<std::string> groups;
         if (paths_.empty() || !post_.has_peer()) return groups;
-        for (GroupStatus const& group : context_.status().groups) {
-            bool const works = group.state == GroupState::online || (group.draining_to && followed_.contains(group.name));
-            if (group.owner == other(context_.self) && works && !disputed_.contains(group.name)) groups.insert(group.name);
-        }
+        for (GroupStatus const& group : context_.status().groups)
+            if (group.owner == other(context_.self) && group.state == GroupState::online && !disputed_.contains(group.name))
+                groups.insert(group.name);
         return groups;
     }
 

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "config/file_sets.hpp"
 #include "config/text/words.hpp"
+#include "resources/data/seal.hpp"
 
 #include <fmt/format.h>
 
@@ -92,7 +93,8 @@ private:
 
     // Other rights could shut out a program of this node, or expose its files.
     bool holds_other_files(std::string const& path) const {
-        if (leaves_.contains(path)) return false;
+        auto const is_set_aside_by_seal = [&path](std::string const& leaf) { return path == folder_beside_seal(leaf); };
+        if (leaves_.contains(path) || std::ranges::any_of(leaves_, is_set_aside_by_seal)) return false;
         UniqueFd const directory = files::open_real_directory(path);
         if (!directory || std::ranges::none_of(leaves_, [&path](std::string const& leaf) { return lies_within(leaf, path); }))
             return true;
