@@ -1,4 +1,5 @@
 // What `online --alone` shows and gives up.
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/programs/clusterctl/commands/survivor_plan.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 #include "tests/unit/diagnosis/five_applications.hpp"
@@ -41,6 +42,18 @@ TEST_F(SurvivorsPlan, WithoutQuorumAnyDataMayBeLost) {
     EXPECT_FALSE(plan().peer_outlived_links);
     status.facts.peer_outlived_links = true;
     EXPECT_TRUE(plan().peer_outlived_links);
+}
+
+TEST_F(SurvivorsPlan, AHalfRebuiltCopyEndsTheStartOnlyIfNoOtherGroupCanRun) {
+    auto const ending = [this] { return tool::databases_that_end_the_start(status, spec); };
+    std::string const database = spec.groups[0].resources[1].name;
+    status.replicated[database].copies[1].state.attributes[copy_incomplete_key] = "1";
+    for (std::size_t index = 1; index < status.groups.size(); ++index) status.groups[index].wanted_online = false;
+    EXPECT_THAT(ending(), ElementsAre());
+    status.replicated[database].copies[0].state.attributes[copy_incomplete_key] = "1";
+    EXPECT_THAT(ending(), ElementsAre(database));
+    status.groups[1].wanted_online = true;
+    EXPECT_THAT(ending(), ElementsAre());
 }
 
 TEST_F(SurvivorsPlan, EachSignOfThePeerCounts) {

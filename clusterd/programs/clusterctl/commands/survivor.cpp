@@ -11,6 +11,7 @@
 #include "clusterd/wire/api.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -28,12 +29,14 @@ public:
 
     int run() {
         await_own_arbitration();
+        stop_if_nothing_can_start(exit_refused);
         agreed_ = plan();
         if (agreed_.needs_consent()) require_typed_name(question(), peer());
         look();  // The peer may have returned while the question was open.
         if (agreed_.forces_quorum && plan().forces_quorum) daemon_.post("/v1/quorum/force", force_json(self()));
         auto const deadline = Clock::now() + options_.timeout;
         for (look(); !groups_still_to_start(pair_.status, pair_.spec).empty(); pause_and_look()) {
+            stop_if_nothing_can_start(exit_failed);
             if (Clock::now() >= deadline) throw Stop{exit_timed_out, why_unfinished()};
             try {
                 remove_obstacles();
@@ -81,6 +84,13 @@ private:
             throw Stop{exit_refused,
                        fmt::format("refused: {} has never run in this cluster, so it has no data to continue with. Start {}",
                                    self(), peer())};
+    }
+
+    void stop_if_nothing_can_start(int code) const {
+        if (auto const names = databases_that_end_the_start(pair_.status, pair_.spec); !names.empty())
+            throw Stop{code, fmt::format("the copy of {0} on {1} is half rebuilt, and cannot be used. Bring {2} back, or restore a "
+                                         "backup on {1} and repeat this command",
+                                         fmt::join(names, " and of "), self(), peer())};
     }
 
     std::string question() const {

@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/commands/survivor_plan.hpp"
 
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/third_vote.hpp"
@@ -91,6 +92,21 @@ std::set<std::string> groups_still_to_start(Status const& status, Spec const& sp
         bool const runs = group.owner == status.self &&
                           (group.state == GroupState::online || std::ranges::all_of(group.resources, is_as_ordered));
         if (!runs && group_for_survivor(status, spec, group) != nullptr) names.insert(group.name);
+    }
+    return names;
+}
+
+std::set<std::string> databases_that_end_the_start(Status const& status, Spec const& spec) {
+    auto const is_half_rebuilt = [&status](ResourceSpec const& each) {
+        auto const found = status.replicated.find(each.name);
+        return found != status.replicated.end() && is_incomplete(found->second.copies[at(status.self)].state);
+    };
+    std::set<std::string> names;
+    for (std::string const& group : groups_still_to_start(status, spec)) {
+        auto const& resources = find_group(spec, group)->resources;
+        auto const database = std::ranges::find_if(resources, is_half_rebuilt);
+        if (database == resources.end()) return {};
+        names.insert(database->name);
     }
     return names;
 }

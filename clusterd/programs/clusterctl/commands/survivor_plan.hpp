@@ -31,4 +31,7 @@ SurvivorPlan plan_for_survivor(Status const& status, Spec const& spec, TimeText 
 // The groups that should and may run on this node, but are not online.
 std::set<std::string> groups_still_to_start(Status const& status, Spec const& spec);
 
+// If each of those groups has a database whose copy is half rebuilt, this names them. Otherwise it is empty.
+std::set<std::string> databases_that_end_the_start(Status const& status, Spec const& spec);
+
 }  // namespace clusterd::tool
