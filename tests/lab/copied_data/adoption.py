@@ -89,7 +89,7 @@ class AdoptionFault(Fault):
         if self.token not in (path.read_text() for place in places for path in below_mounts.glob(place)):
             raise Violation(f"the file that {self.standby.name} had at the path is gone")
         pair.move(pair.other(last))
-        inside(last, GENUINE).unlink(missing_ok=True)
+        last.run(["sh", "-c", "rm -f /var/lib/clusterd-data/sealed/*/*/mail/genuine"])
         last.run(["sync", "--file-system", ROOT])
         last.ctl("remove", "stores", "--hand-back", "--yes", check=True, timeout=LIMIT_S)
         pair.settle(pair.other(last))

@@ -23,10 +23,11 @@ def leave_free(node, mib):
 
 
 def lose_permit(pair, primary):
-    """Beside an outdated copy, the owner has the only vote. Only a stall of its worker ends its permit."""
+    """Beside an outdated copy, the owner has the only vote. A stall of its worker freezes the server, which then dies."""
     server, (worker,) = pair.server(primary), primary.processes("clusterd-worker")
     signal_process(worker.pid, signal.SIGSTOP)
-    pair.wait("the emergency stop", lambda: not alive(server))
+    pair.wait("the emergency stop", lambda: not primary.unfrozen(*pair.adapter.programs))
+    end_process(server)
     signal_process(worker.pid, signal.SIGCONT)
     pair.lab.heal()
 

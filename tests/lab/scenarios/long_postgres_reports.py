@@ -70,8 +70,9 @@ def postgres_primary_lost_during_rewind(run):
         for verb in ("accept-loss", "use"):
             pair.wait("a refusal", lambda: "has not finished" in alpha.ctl("copy", verb, "db", input="db\n").stderr)
         pair.wait("the lost vote", lambda: is_outvoted(alpha.status()))
-        run.step(alpha.ctl("online", "--alone", input="beta\n", timeout=180).stderr)
-        pair.wait("advice that can work", lambda: "restore a backup" in alpha.ctl("status").stdout)
+        refusal = alpha.ctl("online", "--alone", input="beta\n")
+        run.expect(refusal.returncode == 5 and "restore a backup" in " ".join(refusal.stderr.split()), f"the refusal: {refusal}")
+        run.expect(is_outvoted(alpha.status()), "quorum was forced for nothing")
         by_hand = shell(pair, alpha, "postgres -c config_file=/dev/null 2>&1 || true")
         run.expect("not a valid data directory" in by_hand, f"a manual start was not refused: {by_hand}")
         beta.power_on()

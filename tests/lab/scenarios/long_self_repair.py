@@ -83,10 +83,16 @@ def stalling_replica_is_given_up(run):
         pair.settle(primary.name)
 
 
+class CacheAdapter(RedisAdapter):
+    def prepare(self, node):
+        super().prepare(node)
+        self.configure(node, 'save ""')
+
+
 @scenario(daemons=False, fresh=True)
 def redis_serves_on_a_frozen_filesystem(run):
-    """A Redis without an append-only file needs no disk to answer, also if it begins a snapshot during the freeze."""
-    with Pair(run, RedisAdapter(append_only=())) as pair:
+    """A cache has no append-only file, and needs no disk to answer, also if it begins a snapshot during the freeze."""
+    with Pair(run, CacheAdapter(append_only=())) as pair:
         primary = pair.settle()
         began = boot_ms()
         primary.data_disk.hang()
