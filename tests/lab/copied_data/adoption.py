@@ -90,7 +90,7 @@ class AdoptionFault(Fault):
             raise Violation(f"the file that {self.standby.name} had at the path is gone")
         pair.move(pair.other(last))
         last.run(["sh", "-c", "rm -f /var/lib/clusterd-data/sealed/*/*/mail/genuine"])
-        last.run(["sync", "--file-system", ROOT])
+        last.run(["sync", "--file-system", "/var/lib"])
         last.ctl("remove", "stores", "--hand-back", "--yes", check=True, timeout=LIMIT_S)
         pair.settle(pair.other(last))
         pair.check()

@@ -1,5 +1,6 @@
 """Replication does not harm the server: it loses no write, kills no busy server, fills no disk, and asks an idle one little."""
 import os
+import pathlib
 import signal
 import time
 
@@ -26,7 +27,8 @@ def lose_permit(pair, primary):
     """Beside an outdated copy, the owner has the only vote. A stall of its worker freezes the server, which then dies."""
     server, (worker,) = pair.server(primary), primary.processes("clusterd-worker")
     signal_process(worker.pid, signal.SIGSTOP)
-    pair.wait("the emergency stop", lambda: not primary.unfrozen(*pair.adapter.programs))
+    pair.wait("the emergency stop", lambda: not alive(server) or any(
+        "frozen 1" in each.read_text() for each in pathlib.Path(primary.cgroup).glob("*/server-*/cgroup.events")))
     end_process(server)
     signal_process(worker.pid, signal.SIGCONT)
     pair.lab.heal()
