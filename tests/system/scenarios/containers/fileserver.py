@@ -86,7 +86,7 @@ def servers(node):
 
 
 def mounted(node):
-    return node.run(["findmnt", "-n", MOUNT], check=False).returncode == 0
+    return node.run(["findmnt", "--nocanonicalize", "--types", "ext4", "--mountpoint", MOUNT], check=False).returncode == 0
 
 
 def exports(node):
@@ -188,7 +188,7 @@ def agents(world):
     node = world["beta"]
 
     def attempt(*words):
-        done = node.run(["clusterctl", "agent", "try", *words], check=False)
+        done = node.run(["clusterctl", "agent", "try", *words, "timeout=20s"], check=False)
         say(" ".join(words) + ": " + (done.stdout + done.stderr).strip())
         return done.stdout.split()[0] if done.stdout else done.stderr
     expect(attempt("smb", f"address={ADDRESS}") == "ok", "smb: ok", "not so")

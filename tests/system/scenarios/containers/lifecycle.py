@@ -210,7 +210,7 @@ def lose_guard(pair, node, how, limit):
 
 def hung_guard(pair):
     lose_guard(pair, pair.beta, signal.SIGSTOP, limit=60)
-    expect("watchdog timeout" in pair.beta.journal().lower(), "systemd says that the watchdog was missed",
+    expect("Failed with result 'watchdog'" in pair.beta.journal(), "systemd says that the watchdog was missed",
            pair.beta.journal("-n", "20"))
 
 

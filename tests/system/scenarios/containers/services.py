@@ -1,4 +1,5 @@
-"""Resources of type `service`: Debian's own nginx.service and its address as a group, in two containers with a real systemd."""
+"""Resources of type `service`: Debian's own nginx.service and its address as a group, in two containers with a real systemd.
+The configuration gives the cluster all control over the unit. The scenarios in units/ have the defaults."""
 import os
 import signal
 
@@ -17,8 +18,9 @@ CGROUP = f"/sys/fs/cgroup/system.slice/{UNIT}"
 CLUSTER = cluster_with(f"""
   <group name="web" preferred="alpha">
     <ip-address name="web-ip" address="{ADDRESS}/24" interface="eth0"/>
-    <filesystem name="web-data" device="{DISK}" mount="{MOUNT}" type="ext4" options="noatime" protection="permit"/>
-    <service name="web-server" unit="{UNIT}" depends="web-ip web-data">
+    <filesystem name="web-data" device="{DISK}" mount="{MOUNT}" type="ext4" options="noatime" protection="permit" seal="no"/>
+    <service name="web-server" unit="{UNIT}" depends="web-ip web-data" manual-stop="undo" fault-follows="move">
+      <restart limit="3"/>
       <health type="http" url="http://{ADDRESS}/" every="2s" timeout="2s" failures="3"/>
     </service>
   </group>
@@ -41,7 +43,7 @@ def in_unit(node):
 
 
 def mounted(node):
-    return node.run(["findmnt", "-n", MOUNT], check=False).returncode == 0
+    return node.run(["findmnt", "--nocanonicalize", "--types", "ext4", "--mountpoint", MOUNT], check=False).returncode == 0
 
 
 def kept(node, before):
@@ -194,9 +196,7 @@ def enabled_at_boot(world):
     node = world[settled(world)]
     node.systemctl("enable", "-q", UNIT)
     done = node.run(["clusterctl", "check", "/etc/clusterd/cluster.xml"])
-    expect("also started at boot" in done.stderr, "check warns of a unit that is enabled at boot", done.stdout + done.stderr)
-    say(done.stderr.strip().splitlines()[-1])
-    node.systemctl("disable", "-q", UNIT)
+    expect("also started at boot" not in done.stderr, "no warning, because a start condition holds the unit back", done.stdout + done.stderr)
 
 
 def started_without_the_cluster(world):
@@ -204,7 +204,7 @@ def started_without_the_cluster(world):
     owner = settled(world)
     standby = next(node for node in world.nodes.values() if node.name != owner)
     standby.systemctl("stop", "clusterd")
-    standby.run(["rm", f"/etc/systemd/system/{UNIT}.d/zzz-clusterd-owner-web-server.conf"])  # as before clusterd's first start
+    standby.sh(f"find /etc /run/systemd -path '*/{UNIT}.d/zzz-clusterd*' -delete")  # as before clusterd's first start
     standby.systemctl("daemon-reload")
     standby.systemctl("start", UNIT)
     expect(in_unit(standby), "the unit runs on the standby", standby.journal("-n", "20"))
