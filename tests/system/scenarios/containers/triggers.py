@@ -108,14 +108,13 @@ def permit_expires(pair):
     worker = node.pids("clusterd-worker")[0]
     runs = [runs_of(node, name) for name in ("nightly", "lazy")]
     node.signal(worker, signal.SIGSTOP)
-    wait_for("the guard to kill the services", lambda: not work_on(node), limit=60, every=0.5)
+    wait_for("the watchdog to end the frozen services", lambda: not work_on(node), limit=60, every=0.5)
     wait_for("systemd to skip the timer's job",
              lambda: node.systemctl("show", "nightly.service", "--value", "-p", "ConditionResult").stdout == "no\n",
              limit=60, every=0.5)
     other = pair.other(node)
     wait_for("the other node to take over", lambda: "1001" in work_on(other), limit=60, every=0.5)
     assert [runs_of(node, name) for name in ("nightly", "lazy")] == runs and not work_on(node), "a start without a permit"
-    node.signal(worker, signal.SIGCONT)
     wait_for("the timer to be stopped", lambda: node.systemctl("is-active", "nightly.timer", check=False).returncode,
              limit=60, every=0.5)
 
@@ -146,7 +145,7 @@ STEPS = [
     ("a new agent host runs nothing again", new_agent_host),
     ("a move stops the services that they have started", move),
     ("systemctl reboot of their owner", reboot),
-    ("SIGSTOP of the worker: the services end with the permit and stay stopped", permit_expires, *FROZEN),
+    ("SIGSTOP of the worker: the services end with the permit and stay stopped", permit_expires, "crash", *FROZEN),
     ("a timer whose service is not installed", timer_without_its_service, "restarts-used-up", "failover"),
     ("the removed resources leave no drop-ins", removed),
 ]
