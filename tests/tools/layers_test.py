@@ -81,7 +81,7 @@ MESSAGE_SEARCHES = {
         "agents/postgres.cpp": 1, "postgres_login.cpp": 4, "api/server.cpp": 1, "http_store.cpp": 1, "machine/mariadb.cpp": 2,
         "postgres/checkup.cpp": 1, "postgres/survey.cpp": 1, "print_words.cpp": 1},
     "an older version, or a released format, says it only in words": {
-        "model/growth.cpp": 1, "peer_check.cpp": 1,
+        "peer_check.cpp": 1,
         "older_findings.cpp": 1, "diagnosis_groups.cpp": 1},
     "it looks for a secret, a path or a stored mark": {
         "survey_vote.cpp": 1, "redact.cpp": 2, "apply_precautions.cpp": 1, "database_hand_back.cpp": 1},
