@@ -135,7 +135,8 @@ void Cluster::made(Machine& m, DecisionPtr const& d) {
         if (leader_of(d->id.term) != m.self) throw Violation("3", std::string(name_of(m.self)) + " makes " + to_string(d->id) + ", a term of the other's");
         // With a gateway, the peer may accept an offer and send its own decision to a node that never hears of the acceptance.
         bool const stays_apart = has_gateway() && m.resume.role == Role::alone && id_of(m.stored) < d->id;
-        if (known >= d->id && !stays_apart) throw Violation("3", std::string(name_of(m.self)) + " makes " + to_string(d->id) + " though it knows " + to_string(known));
+        if (known >= d->id && !stays_apart)
+            throw Violation("3", std::string(name_of(m.self)) + " makes " + to_string(d->id) + " though it knows " + to_string(known));
         // What reached its store while this term began is known here, and yet not built on (tests/traces/seeds/24). If anybody acts on both, check_acted says so.
         DecisionId const built_on = m.node->base_of(d->id).value_or(known);
         if (built_on > known) throw Violation("3", std::string(name_of(m.self)) + " builds on " + to_string(built_on) + ", which it has neither stored nor been told");
