@@ -58,12 +58,12 @@ struct MirrorRecord {
 };
 
 enum class MirrorStep : std::uint8_t {
-    look,         // Reports the record and DRBD's state, and the names and numbers that are in use.
-    inspect,      // Reports what the disk holds. It fails if the disk, the mount point or the port is unusable.
-    prepare,      // Stores the record, writes to the disk, and starts DRBD.
-    make_source,  // Declares this half of a new mirror to be the data. In two new files, it creates the filesystem instead.
-    start,        // Finds the disk, and starts DRBD. A mirror without a record is left alone.
-    remove,       // Stops DRBD, and deletes the record. A file whose contents would be erased is deleted.
+    look,          // Reports the record and DRBD's state, and the names and numbers that are in use.
+    inspect,       // Reports what the disk holds. It fails if the disk, the mount point or the port is unusable.
+    prepare,       // Stores the record, writes to the disk, and starts DRBD.
+    make_source,   // Declares this half of a new mirror to be the data. In two new files, it creates the filesystem instead.
+    start,         // Finds the disk, and starts DRBD. A mirror without a record is left alone.
+    remove,        // Stops DRBD, and deletes the record. A file whose contents would be erased is deleted.
     inspect_room,  // Fails unless the record's file can have the record's size, or its disk is blank.
     reserve,       // Fills the file's holes. With `file_bytes`, it also holds exactly the room for a half of that size.
     enlarge,       // Enlarges the file or logical volume to `file_bytes`.
@@ -135,8 +135,8 @@ struct MirrorReply {
     std::vector<std::string> used_names = {};
     std::vector<std::int64_t> used_numbers = {};
     std::vector<std::int64_t> used_ports = {};
-    std::optional<bool> has_file = {};        // After `look`.
-    std::optional<bool> went_backwards = {};  // The half lacks the required position.
+    std::optional<bool> has_file = {};                              // After `look`.
+    std::optional<bool> went_backwards = {};                        // The half lacks the required position.
     std::optional<std::vector<std::string>> missing_packages = {};  // After `look`.
     std::optional<MirrorVerification> verification = {};            // The duty follows it until it is absent.
     std::optional<MirrorRoom> room = {};

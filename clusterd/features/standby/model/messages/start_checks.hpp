@@ -50,7 +50,7 @@ struct PreflightOfNode {
     std::string error = {};  // Why the answer is missing or incomplete.
     std::vector<std::string> checked = {};
     std::vector<Finding> problems = {};
-    std::vector<std::string> absent_secrets = {};                    // The cluster copies these files if the other node has them.
+    std::vector<std::string> absent_secrets = {};  // The cluster copies these files if the other node has them.
     std::optional<std::vector<AddressHolder>> address_holders = {};
 };
 struct Preflight {
