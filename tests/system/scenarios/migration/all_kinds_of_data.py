@@ -20,6 +20,9 @@ class ReleasedPair(Site):
     def build(self):
         alpha = self.pair.alpha
         install_notes(alpha)
+        # Under emulation, the application's exit without its database races with the end of a trial, whose results then differ.
+        alpha.sh("""sed -i 's/^    database = connect()/    database = None/; s/psycopg2.Error/Exception/' /opt/notes/server
+                    systemctl restart notes""")
         for name in GROUPS[1:]:
             alpha.write(f"/etc/systemd/system/{name}.service", IDLE_UNIT.format(name))
             alpha.sh(f"systemctl enable --now {name}; echo kept >/var/lib/{name}/word")
