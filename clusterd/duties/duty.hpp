@@ -93,6 +93,7 @@ struct DutyContext {
     std::function<void(effect::CommandUpdate const&)> tell;  // Reports on a command in place of the core.
     std::function<std::string()> key_file_text;              // What the key file should contain.
     bool is_system_service;                                  // See platform/os/own_service.hpp.
+    std::function<bool(int)> link_is_up = {};                // Whether the link with this index delivers heartbeats.
 };
 
 class Duty {

@@ -174,6 +174,7 @@ void SpecBuilder::link(Element const& e, NodeSpec& to) {
     if (address)
         link_addresses_.push_back(
             {*address, port, given.what() + ": attribute 'address'", "link of node " + quoted(to.name), given.line("address")});
+    if (given.yes("private")) to.private_links.push_back(to.links.size());
     to.links.push_back({address ? format_address(*address) : std::string(), port});
 }
 

@@ -147,6 +147,9 @@ void SpecBuilder::check_nodes(int line) {
                                             "; both nodes need the same number of links, which are paired in order");
         return;
     }
+    if (a.private_links != b.private_links)
+        problems_.error(node_lines_[1], "<node name=" + quoted(b.name) + ">: its private links differ from those of node " + quoted(a.name) +
+                                            "; set private=\"yes\" on both ends of a link, or on neither");
     for (std::size_t i = 0; i < a.links.size(); ++i) {
         auto const mine = parse_address(a.links[i].address), theirs = parse_address(b.links[i].address);
         if (mine && theirs && mine->v6 != theirs->v6) {

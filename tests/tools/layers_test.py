@@ -10,7 +10,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 # Bottom to top: a feature's duty, job or command may use the same part of the features before it.
-FEATURES = ("standby", "update", "data", "databases", "protect", "setup")
+FEATURES = ("standby", "update", "tunnel", "data", "databases", "protect", "setup")
 
 
 def parts(part):

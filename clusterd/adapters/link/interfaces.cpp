@@ -1,6 +1,8 @@
 // See interfaces.hpp. The kernel's messages are read with its own macros, each length checked by them.
 #include "clusterd/adapters/link/interfaces.hpp"
 
+#include "clusterd/wire/tunnel_names.hpp"
+
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -104,7 +106,7 @@ bool Interfaces::read_pending() {
 
 bool Interfaces::take_address(nlmsghdr const* header) {
     auto const address = describe_address(header);
-    if (!address) return false;
+    if (!address || find(address->link).value_or(Interface{}).name == tunnel_interface) return false;
     if (header->nlmsg_type == RTM_DELADDR) return std::erase(addresses_, *address) > 0;
     if (std::find(addresses_.begin(), addresses_.end(), *address) != addresses_.end()) return false;  // a renewed lifetime
     addresses_.push_back(*address);

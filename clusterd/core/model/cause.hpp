@@ -107,6 +107,7 @@ enum class Cause : std::uint8_t {
     files_conflict,
     accounts_differ,
     access_differs,
+    tunnel_failing,
     failover_limit,
     node_flapping,
     fence_device,

@@ -288,6 +288,10 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "A directory above a group's files admits more users on one node, a mount lacks a restriction, a database is open to more "
      "hosts than its own settings allow, or a console user's rights could not be ended.",
      "Apply the remedy that the finding names."},
+    {Cause::tunnel_failing, "tunnel-failing", Severity::warning, "the encrypted tunnel does not work",
+     "The replication between the nodes cannot get through their WireGuard tunnel. A resource that has used the tunnel waits for "
+     "it.",
+     "Allow UDP port 7784 between the nodes, and the replication's TCP port on the interface clusterd0."},
     {Cause::failover_limit, "failover-limit", Severity::warning, "a group has reached its failover limit",
      "A group has reached its failover limit, and will not move after another failure.",
      "To allow failovers again, run 'clusterctl reset GROUP'."},

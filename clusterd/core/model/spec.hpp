@@ -29,6 +29,7 @@ struct LinkSpec {
 struct NodeSpec {
     std::string name;
     std::vector<LinkSpec> links;
+    std::vector<std::size_t> private_links = {};  // Replication is not encrypted on the links with these indexes.
     bool operator==(NodeSpec const&) const = default;
 };
 

@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/wire/tunnel_names.hpp"
 
 #include <fmt/format.h>
 
@@ -143,11 +144,18 @@ bool loaded_drbd_reads(DrbdFormat format) {
            (text_of_file("/proc/drbd").find(mark_of_compatible_drbd) != std::string::npos && drbd_tools_attach_old_metadata());
 }
 
-std::string drbd_obstacle_to_reboot() {
-    if (!has_drbd_devices()) return {};
+std::string module_obstacle_to_reboot() {
     std::string const kernel = newest_kernel_since_boot();
-    if (kernel.empty() || os::run_program({"modinfo", "-k", kernel, "-n", "drbd"}, os::system_query).code != 1)
-        return metadata_obstacle_to_reboot(kernel.empty() ? running_kernel() : kernel);
+    auto const lacks = [&kernel](char const* module) {
+        return !kernel.empty() && os::run_program({"modinfo", "-k", kernel, "-n", module}, os::system_query).code == 1;
+    };
+    if (text_of_file(fmt::format("/sys/class/net/{}/uevent", tunnel_interface)).contains("DEVTYPE=wireguard") && lacks("wireguard"))
+        return fmt::format(
+            "the new kernel {} lacks the module wireguard, so nothing would replicate after a reboot. Install the package that has "
+            "the module for that kernel",
+            kernel);
+    if (!has_drbd_devices()) return {};
+    if (!lacks("drbd")) return metadata_obstacle_to_reboot(kernel.empty() ? running_kernel() : kernel);
     return fmt::format("the new kernel {} lacks the module drbd, so no mirror would start after a reboot. {}", kernel,
                        advice_on_drbd_module(text_of_file("/etc/os-release"), kernel));
 }

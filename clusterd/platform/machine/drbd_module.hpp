@@ -31,8 +31,8 @@ bool runs_drbd_9();
 // DRBD 9 reads the older format only if it was built for that, and has drbd-utils 9.32 or later.
 bool loaded_drbd_reads(DrbdFormat format);
 
-// Two or more sentences without the last full stop. It is empty unless DRBD is in use, and the next boot lacks the module, or has
-// one that cannot read a mirror's metadata.
-std::string drbd_obstacle_to_reboot();
+// Two or more sentences without the last full stop. It is empty unless the next boot lacks the module of DRBD or the tunnel,
+// while that is in use, or has one that cannot read a mirror's metadata.
+std::string module_obstacle_to_reboot();
 
 }  // namespace clusterd::machine

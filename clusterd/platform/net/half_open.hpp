@@ -12,9 +12,7 @@
 namespace clusterd {
 
 // Returns 0 or the errno. The kernel holds back the last packet of the handshake, and sends a reset in its place.
-inline int try_half_open(Endpoint const& to, Instant deadline) {
-    UniqueFd const socket(::socket(to.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    if (!socket) return errno;
+inline int try_half_open(UniqueFd const& socket, Endpoint const& to, Instant deadline) {
     int const yes = 1;
     linger const at_once{.l_onoff = 1, .l_linger = 0};
     ::setsockopt(socket.get(), IPPROTO_TCP, TCP_DEFER_ACCEPT, &yes, sizeof yes);
@@ -26,6 +24,11 @@ inline int try_half_open(Endpoint const& to, Instant deadline) {
     socklen_t size = sizeof error;
     ::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     return error;
+}
+
+inline int try_half_open(Endpoint const& to, Instant deadline) {
+    UniqueFd const socket(::socket(to.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    return socket ? try_half_open(socket, to, deadline) : errno;
 }
 
 }  // namespace clusterd

@@ -1,6 +1,8 @@
 // rtnetlink through libnl-route-3. See netlink.hpp.
 #include "clusterd/platform/net/netlink.hpp"
 
+#include "clusterd/wire/tunnel_names.hpp"
+
 #include <fmt/format.h>
 
 #include <fcntl.h>
@@ -150,12 +152,14 @@ std::string link_name(int index) {
     return if_indextoname(static_cast<unsigned>(index), name) ? std::string(name) : "interface " + std::to_string(index);
 }
 
-Result<std::vector<AddressOnLink>> list_addresses() {
+static Result<std::vector<AddressOnLink>> addresses_by_tunnel(bool on_tunnel) {
+    auto const tunnel = static_cast<int>(if_nametoindex(tunnel_interface));
     auto all = dump("can't list the addresses", [](nl_sock* s, nl_cache** c) { return rtnl_addr_alloc_cache(s, c); });
     if (!all) return Error{all.error()};
     std::vector<AddressOnLink> found;
     for (nl_object* o = nl_cache_get_first(all->get()); o; o = nl_cache_get_next(o)) {
         auto* a = reinterpret_cast<rtnl_addr*>(o);
+        if ((rtnl_addr_get_ifindex(a) == tunnel) != on_tunnel) continue;
         unsigned const flags = rtnl_addr_get_flags(a);
         if (auto const address = ip_address_of(rtnl_addr_get_local(a)))
             found.push_back({rtnl_addr_get_ifindex(a), rtnl_addr_get_prefixlen(a), (flags & IFA_F_PERMANENT) != 0,
@@ -163,6 +167,9 @@ Result<std::vector<AddressOnLink>> list_addresses() {
     }
     return found;
 }
+
+Result<std::vector<AddressOnLink>> list_addresses() { return addresses_by_tunnel(false); }
+Result<std::vector<AddressOnLink>> list_tunnel_addresses() { return addresses_by_tunnel(true); }
 
 Result<std::vector<AddressOnLink>> find_address(IpAddress const& address) {
     auto found = list_addresses();

@@ -48,7 +48,8 @@ Result<std::optional<Link>> find_link(int index);
 Result<std::vector<Mac>> local_macs();
 std::string link_name(int index);  // "interface 7" where it has none any more
 
-Result<std::vector<AddressOnLink>> list_addresses();
+Result<std::vector<AddressOnLink>> list_addresses();  // Without those of the tunnel (wire/tunnel_names.hpp).
+Result<std::vector<AddressOnLink>> list_tunnel_addresses();
 // Where `address` stands on this node; empty: nowhere.
 Result<std::vector<AddressOnLink>> find_address(IpAddress const& address);
 // IPv6 without duplicate address detection (the driver has probed), so that it is usable at once. `lifetime` in seconds: then the

@@ -399,7 +399,8 @@ void Worker::create_duties() {
                               .guard = *guard_, .standby = *standby_, .jobs = *jobs_, .scheduler = scheduler_,
                               .status = [this] { return report_->status(); }, .readiness = readiness, .order = order, .tell = tell,
                               .key_file_text = [this] { return key_file_text(key_change_->ring()); },
-                              .is_system_service = os::is_system_service()};
+                              .is_system_service = os::is_system_service(),
+                              .link_is_up = [this](int link) { return heartbeats_->links().up(link); }};
     for (DutyEntry const& entry : all_duties())
         duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
     duties_.add("gates", [&](DutyPost& post) { return make_gates_duty(context, post, *enforcement_); });

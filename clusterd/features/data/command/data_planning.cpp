@@ -215,7 +215,7 @@ void DataPlanning::show_plan(procedures::Procedure const& procedure) {
     pair_.dialog.say(storage_text(), "Storage  ");
     if (ceiling_ != 0) pair_.dialog.say(ceiling_text(ceiling_), "         ");
     if (is_copy()) pair_.dialog.say(copy_promise, "Promise  ");
-    if (is_mirrored_ && !volume_) pair_.dialog.say("DRBD's traffic between the nodes is not encrypted.", "         ");
+    if (is_mirrored_ && !volume_) pair_.dialog.say("DRBD's traffic is encrypted if both kernels have WireGuard.", "         ");
     Spec const planned = checked_edit();
     FailoverDesign const design = failover_design(third_vote_of(planned), *find_group(planned, running_.name));
     pair_.dialog.say(verdict_sentences(planned_verdict(design)), "Failover ");

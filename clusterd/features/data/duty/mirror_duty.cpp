@@ -7,6 +7,7 @@
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
 #include "clusterd/features/data/model/messages/mirror_watch.hpp"
 #include "clusterd/features/data/model/mirror_differences.hpp"
+#include "clusterd/features/tunnel/duty/tunnel_keeper.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
@@ -37,6 +38,7 @@ public:
         for (auto const& [resource, name] : mirrors_)
             if (!keepers_.contains(name))
                 keepers_[name] = std::make_shared<MirrorKeeper>(context_, post_, name, [this] { report(); });
+        follow_tunnel();
         host_name_.reset();
         start_under_host_name();
         report();
@@ -65,6 +67,11 @@ public:
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
         if (request.verb == "recall") return answer_recall(positions_.hear_peer(request.body), reply);
+        if (request.verb == "carried") {
+            tunnelled_ = tunnel::tunnel_message_or_empty<procedures::Texts>(request.body);
+            follow_tunnel();
+            return reply(std::string("{}"));
+        }
         if (request.verb == "test") return test_for_peer(request.body, reply);
         if (request.verb == "read") return positions_.read_for_peer(request.body, reply);
         if (!needs(request.verb) && request.verb != "prove") return Duty::answer(request, reply);
@@ -163,7 +170,33 @@ private:
         if (!may_attach) return run_job();
         positions_.consult_peer([this] {
             is_busy_ = !must_await_peer();
-            is_busy_ ? run_job() : run_next();
+            is_busy_ ? await_tunnel() : run_next();
+        });
+    }
+
+    void follow_tunnel() {
+        for (auto const& [name, keeper] : keepers_) keeper->set_tunnelled(std::ranges::contains(tunnelled_, name));
+    }
+
+    void tell_tunnel(std::string verb, MirrorRecord const& record, bool is_new, DutyReply reply) {
+        std::vector<MirrorLink> const links = surroundings().links;
+        auto const link = std::ranges::find(links, record.link);
+        procedures::ReplicationFlow const flow{.resource = record.name,
+                                               .port = record.port,
+                                               .link = static_cast<std::uint16_t>(link == links.end() ? 0 : link - links.begin()),
+                                               .is_mirror = true,
+                                               .is_only_for_nodes = true,
+                                               .is_new = is_new};
+        post_.ask(context_.self, {"tunnel", std::move(verb), procedures::pack(flow)}, std::chrono::minutes(1), std::move(reply));
+    }
+
+    // DRBD must not connect before its port is routed through the tunnel.
+    void await_tunnel() {
+        MirrorRequest const& request = queue_.front().request;
+        bool const is_new = request.step == MirrorStep::prepare;
+        tell_tunnel(is_new ? "cover" : "await", request.record, is_new, [this](Result<std::string> const& answer) {
+            auto const refusal = tunnel::tunnel_message_or_empty<procedures::Texts>(answer);
+            refusal.empty() ? run_job() : finish(mirror_json(MirrorReply{.error = refusal.front()}));
         });
     }
 
@@ -211,6 +244,8 @@ private:
         if (makes_new_half(request) && reply_in(line).error.empty()) positions_.begin_anew(request.record.name, false);
         if (MirrorReply const reply = reply_in(line); reply.verification || request.step == MirrorStep::follow_verification)
             follow_verification(request.record.name, reply);
+        if (request.step == MirrorStep::remove && reply_in(line).error.empty())
+            tell_tunnel("release", request.record, false, [](auto const&) {});
         queue_.front().reply(line);
         queue_.pop_front();
         job_.reset();
@@ -243,6 +278,7 @@ private:
                 [this, name](Result<std::string> const& line) {
                     MirrorReply const reply = reply_in(line);
                     failures_[name] = reply;
+                    if (reply.record) tell_tunnel("cover", *reply.record, false, [](auto const&) {});
                     if (reply.record) positions_.watch(name, reply.record->number);
                     if (reply.record && reply.record->file_bytes && files_.try_emplace(name).second) fill_holes(name);
                     report();
@@ -310,6 +346,7 @@ private:
     std::map<std::string, std::string> mirrors_;  // DRBD's names, by resource.
     MirrorPositions positions_{context_, post_, [this](std::string const& name) { recheck(name, [](auto const&) {}); }};
     std::map<std::string, std::shared_ptr<MirrorKeeper>> keepers_;
+    procedures::Texts tunnelled_;
     std::optional<std::string> host_name_;
     Loop::HandlePtr host_name_check_;
     std::map<std::string, HeldStart> held_;

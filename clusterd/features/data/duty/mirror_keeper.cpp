@@ -121,6 +121,7 @@ MirrorFacts MirrorKeeper::facts_of(GroupSpec const& group) const {
 // A hand-written resource may use a link without heartbeats.
 bool MirrorKeeper::is_link_silent() const {
     if (!context_.node.hears_peer()) return true;
+    if (is_tunnelled_) return false;
     Status const status = context_.status();
     return std::ranges::any_of(status.nodes[at(other(context_.self))].links, [this](LinkStatus const& link) {
         return !link.up && std::ranges::count(sight_.addresses, link.address) > 0;

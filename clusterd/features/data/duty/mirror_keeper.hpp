@@ -15,6 +15,8 @@ public:
     void follow();
     // The owner asks before it lets this node rejoin.
     void test_for_peer(DutyReply const& reply);
+    // The tunnel moves the mirror's connection to any link that works.
+    void set_tunnelled(bool is_tunnelled) { is_tunnelled_ = is_tunnelled; }
     [[nodiscard]] std::vector<Finding> const& findings() const { return findings_; }
 
 private:
@@ -37,6 +39,7 @@ private:
     MirrorCourse course_;
     MirrorSight sight_;
     Instant suspended_since_ = forever;
+    bool is_tunnelled_ = false;
     std::optional<MirrorAct> ordered_;
     std::string last_error_;
     DutyReply peers_test_;

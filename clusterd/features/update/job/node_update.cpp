@@ -96,7 +96,7 @@ TaskResult update_this_node(JobOrder const& order) {
     if (!os::is_system_service()) return {State::failed, "clusterd does not run as the systemd unit clusterd.service"};
     if (order.kind != StepKind::reboot) return run_update_script(order);
     if (machine::package_manager().is_at_work()) return {State::failed, "another program is installing packages"};
-    if (std::string const obstacle = machine::drbd_obstacle_to_reboot(); !obstacle.empty()) return {State::failed, obstacle};
+    if (std::string const obstacle = machine::module_obstacle_to_reboot(); !obstacle.empty()) return {State::failed, obstacle};
     auto const done = order.reboot ? systemctl::order({"reboot"}, systemd_timeout)
                                    : systemctl::order({"--no-block", "restart", "clusterd.service"}, systemd_timeout);
     return done ? TaskResult{} : TaskResult{State::failed, done.error()};

@@ -5,6 +5,7 @@
 #include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/features/standby/job/starts/start_jobs.hpp"
+#include "clusterd/features/tunnel/job/jobs.hpp"
 #include "clusterd/features/update/job/operation_job.hpp"
 #include "clusterd/programs/agent/console/console_job.hpp"
 #include "clusterd/programs/agent/jobs/action_jobs.hpp"
@@ -22,6 +23,8 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"nfs-grace", run_nfs_grace_job});
     all.push_back({"console", console_job::run});
+    all.push_back({"tunnel", tunnel::run_tunnel_job});
+    all.push_back({"tunnel-test", tunnel::run_tunnel_test_job});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"mirror-position", mirrors::run_position_job});
     all.push_back({"mirror-watch", mirrors::run_watch_job});

@@ -5,6 +5,7 @@
 #include "clusterd/features/databases/duty/duties.hpp"
 #include "clusterd/features/protect/duty/holds_duty.hpp"
 #include "clusterd/features/standby/duty/duties.hpp"
+#include "clusterd/features/tunnel/duty/tunnel_duty.hpp"
 #include "clusterd/features/update/duty/duties.hpp"
 #include "clusterd/programs/worker/duties/own_duties.hpp"
 
@@ -22,6 +23,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"nfs-grace", clients::make_nfs_grace_duty});
     all.push_back({"udp", clients::make_udp_duty});
     all.push_back({"console", make_console_duty});
+    all.push_back({"tunnel", tunnel::make_tunnel_duty});
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"procedure", make_procedure_duty});
     all.push_back({"operations", ops::make_operations_duty});

@@ -332,8 +332,8 @@ std::string plain_mount_point(std::string const& path) {
 }
 
 std::string mirror_link_text(MirrorRecord const& record) {
-    return fmt::format("DRBD uses TCP port {} between {} and {}. This traffic is not encrypted.", record.port, record.link.own,
-                       record.link.peer);
+    return fmt::format("DRBD uses TCP port {} between {} and {}, encrypted if both kernels have WireGuard.", record.port,
+                       record.link.own, record.link.peer);
 }
 
 void show_new_lines(DaemonPair& pair, editing::Edit const& edit) {

@@ -53,7 +53,7 @@ void check_next_boot(SelfCheckRequest const& request, SelfCheckResult& result) {
     watch_for_self_check("/boot", result);
     if (machine::has_drbd_devices())
         for (std::string const& modules : machine::paths_matching("/lib/modules/*")) watch_for_self_check(modules, result);
-    if (std::string const obstacle = machine::drbd_obstacle_to_reboot(); !obstacle.empty()) {
+    if (std::string const obstacle = machine::module_obstacle_to_reboot(); !obstacle.empty()) {
         std::size_t const end = obstacle.find(". ");
         result.needs.push_back({.message = obstacle.substr(0, end), .next = obstacle.substr(end + 2) + "."});
     }
