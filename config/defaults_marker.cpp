@@ -1,5 +1,6 @@
 #include "config/defaults_marker.hpp"
 
+#include "config/default_access.hpp"
 #include "config/edit/xml_text.hpp"
 
 #include <string_view>
@@ -13,8 +14,8 @@ constexpr std::string_view plain_root = "<cluster", marked_root = "<cluster defa
 
 }  // namespace
 
-std::string stored_text(std::string xml, bool has_marker) {
-    xml = users_text(std::move(xml));
+std::string with_marker(std::string xml, bool has_marker) {
+    xml = without_added_marker(std::move(xml));
     editing::ElementText const cluster = editing::outline_of(xml);
     editing::AttributeText const* const written = cluster.attribute(marker_attribute);
     if (written == nullptr) return has_marker ? xml.replace(cluster.begin, plain_root.size(), marked_root) : xml;
@@ -22,10 +23,18 @@ std::string stored_text(std::string xml, bool has_marker) {
     return xml.replace(written->quote + 1, written->end - written->quote - 2, has_marker ? marker_value : "0.6");
 }
 
-std::string users_text(std::string stored) {
+std::string without_added_marker(std::string stored) {
     if (std::size_t const found = stored.find(marked_root); found != std::string::npos)
         stored.replace(found, marked_root.size(), plain_root);
     return stored;
+}
+
+std::string stored_text(std::string xml, bool has_marker) {
+    return with_marker(with_private_access(std::move(xml)), has_marker);
+}
+
+std::string users_text(std::string stored) {
+    return with_former_access(without_added_marker(std::move(stored)));
 }
 
 }  // namespace clusterd

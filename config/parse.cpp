@@ -2,6 +2,7 @@
 #include "config/parse.hpp"
 
 #include "config/builder/builder.hpp"
+#include "config/default_access.hpp"
 #include "config/defaults_marker.hpp"
 #include "config/text/encoding.hpp"
 #include "config/text/scan.hpp"
@@ -31,6 +32,7 @@ ParseResult parse_standard_text(std::string_view xml, std::string const& file_na
     for (GroupSpec& g : spec.groups) g.resources.shrink_to_fit();  // it is kept for as long as it counts
     result.has_marker = document.RootElement()->Attribute(marker_attribute, marker_value) != nullptr;
     result.telling = builder.telling();
+    if (!problems.any_error()) close_private_databases(spec, xml);
     if (!problems.any_error()) result.spec = std::move(spec);
     result.problems = problems.take();
     return result;

@@ -84,7 +84,7 @@ struct DatabaseAudit {
     bool allows_row_logging = false;         // No large table of MariaDB lacks a key.
     std::vector<AuditAcknowledgement> acknowledged = {};
     std::optional<std::string> reach = {};    // What the server's own settings allow, as a value of that attribute.
-    std::optional<bool> admits_anybody = {};  // Redis has no password.
+    std::optional<bool> admits_anybody = {};  // Another machine would need no password.
 };
 
 // What the duty asks of its job, and of the peer.

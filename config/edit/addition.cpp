@@ -1,6 +1,7 @@
 // Chooses the group, the names and the dependencies of a new resource (docs/reference/reconfiguring.md).
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "config/default_access.hpp"
 #include "config/edit/dependencies.hpp"
 #include "config/edit/edits.hpp"
 #include "config/edit/files_element.hpp"
@@ -516,7 +517,8 @@ private:
             delay_addresses(editor, child_named(root, group_name_, "group"), edit);
             follow_server(editor, child_named(root, group_name_, "group"), edit);
         }
-        edit.xml = editor.result();
+        // Whoever gives a database an address asks to publish it.
+        edit.xml = wanted_.kind == Kind::address ? editor.result() : with_same_reach(editor.result(), xml_);
         if (ends_finishing()) {
             edit.xml = without_overlap(edit.xml, group_name_);
             edit.notes.emplace_back(end_of_finishing_note);

@@ -1,6 +1,7 @@
 // Removes a group or a resource, and deals with everything that refers to it (docs/reference/reconfiguring.md).
 #include "clusterd/core/model/text.hpp"
 #include "config/builder/depends.hpp"
+#include "config/default_access.hpp"
 #include "config/edit/edits.hpp"
 
 #include <fmt/format.h>
@@ -161,7 +162,9 @@ private:
 }  // namespace
 
 Result<Edit> with_removal(std::string const& xml, std::string const& name, Dependents dependents) {
-    return Remover(xml, name, dependents).run();
+    Result<Edit> edit = Remover(xml, name, dependents).run();
+    if (edit) edit->xml = with_same_reach(std::move(edit->xml), xml);
+    return edit;
 }
 
 }  // namespace clusterd::editing

@@ -23,6 +23,11 @@ void validate_share_name(ElementValidation const& element) {
         element.require_unique("share", "smb " + smb_folded(name), "the share name " + quoted(name));
         return;
     }
+    if (!given.given("clients"))
+        element.file.problems().newer_rule(
+            given.line("name"), element.tag +
+                                    ": an NFS export needs the attribute 'clients'; name the hosts and networks that may mount it, "
+                                    "as in clients=\"10.0.0.0/24\", or write clients=\"*\" for every host");
     element.require_unique("share", "nfs " + name,
                            (given.text("server") == "kernel" ? "the path " : "the export name ") + quoted(name));
     std::string const id = std::to_string(export_id(share.attributes, share.name));
@@ -65,6 +70,9 @@ void validate_share_dependencies(Spec& spec, Validation& file) {
              group.resources)  // The kernel may serve it, and an NFS server that is thawed has no grace period.
             if (share.type == "file-share" && share.attributes.contains("protocol") && share.attributes.at("protocol") != "smb")
                 share.traits.may_freeze = false;
+        // A stored export may lack the attribute. The driver of an SMB share has it too, and would restart without it.
+        for (ResourceSpec& share : group.resources)
+            if (share.type == "file-share" && !share.attributes.contains("clients")) share.attributes["clients"] = "*";
         bool const has_address = std::any_of(group.resources.begin(), group.resources.end(), [](ResourceSpec const& other) {
             return other.traits.floating_address || other.type == "ocf";
         });
@@ -116,8 +124,8 @@ std::vector<Attribute> file_share_attributes() {
          .choices = {"ganesha", "kernel"}},
         {.name = "clients",
          .kind = AttributeKind::text,
-         .description = "NFS: the addresses, networks and host names that may mount the export, separated by spaces",
-         .default_value = "*"},
+         .description = "NFS: the addresses, networks and host names that may mount the export, separated by spaces; it is "
+                        "required, and * means every host"},
         {.name = "squash",
          .kind = AttributeKind::choice,
          .description = "NFS: which client users are mapped to the user 'nobody'",

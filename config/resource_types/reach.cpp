@@ -87,9 +87,16 @@ std::string reach_in_words(std::string const& reach) {
     return fmt::format("Other machines can connect only at {}.", listed(places));
 }
 
+bool replaces_requirepass(std::map<std::string, std::string> const& attributes) {
+    return attributes.contains("password-file") && Attributes(attributes).text("password-for") != "clusterd";
+}
+
+bool is_application_type(std::string_view type) {
+    return type == "service" || type == "container";
+}
+
 bool has_application(GroupSpec const& group) {
-    return std::ranges::any_of(group.resources,
-                               [](ResourceSpec const& each) { return each.type == "service" || each.type == "container"; });
+    return std::ranges::any_of(group.resources, is_application_type, &ResourceSpec::type);
 }
 
 }  // namespace clusterd

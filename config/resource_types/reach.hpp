@@ -22,6 +22,12 @@ std::string published_reach(std::string const& reach);
 // A sentence for a plan.
 std::string reach_in_words(std::string const& reach);
 
+// Whether the attributes of a <redis> give its clients a password. That helps only against `missing_requirepass`, and not against
+// an ACL rule without one.
+bool replaces_requirepass(std::map<std::string, std::string> const& attributes);
+inline constexpr char missing_requirepass[] = "requirepass is not set";
+
+bool is_application_type(std::string_view type);
 // Whether the group's addresses are meant for the clients of something other than its database.
 bool has_application(GroupSpec const& group);
 

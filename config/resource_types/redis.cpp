@@ -86,11 +86,16 @@ void validate_redis_cluster(Spec& spec, Validation& file) {
     for (RedisShard const& shard : shards) shard.resource->attributes["cluster-ports"] = ports;
 }
 
-std::optional<std::string> advise_on_redis(GroupSpec const& /*group*/, ResourceSpec const& resource) {
-    if (resource.attributes.contains("password-file") || Attributes(resource.attributes).text("reach") == reach_of_nodes)
-        return std::nullopt;
-    return "Redis listens on all addresses, and every host that reaches its port can read and change the data; add the attribute "
-           "'password-file'";
+std::optional<std::string> advise_on_redis(GroupSpec const& group, ResourceSpec const& resource) {
+    if (Attributes(resource.attributes).text("reach") != reach_of_nodes) {
+        if (resource.attributes.contains("password-file")) return std::nullopt;
+        return "unless its own configuration has a password, every host that reaches Redis can read and change the data; add the "
+               "attribute 'password-file'";
+    }
+    auto const is_address = [](ResourceSpec const& each) { return each.traits.leads_clients_here; };
+    if (has_application(group) || std::ranges::none_of(group.resources, is_address)) return std::nullopt;
+    return "other machines cannot connect to Redis at the group's address; give its clients a password, and then write "
+           "reach=\"group\"";
 }
 
 }  // namespace

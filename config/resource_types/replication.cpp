@@ -57,8 +57,9 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
     own.push_back({.name = "reach",
                    .kind = AttributeKind::text,
                    .description =
-                       "where other machines can connect; all (the default): at every address; nodes: nowhere; or a list of "
-                       "the nodes' addresses and the word group, which stands for the group's addresses",
+                       "where other machines can connect; all: at every address; nodes: nowhere; or a list of the nodes' "
+                       "addresses and the word group, which stands for the group's addresses. By default, only a database with an "
+                       "address of its own has all, and a Redis also needs 'password-file'",
                    .on_change = OnChange::skip_driver});
     own.push_back(
         manual_stop_attribute("what the server's packaged systemd unit does. undo: nothing; hold (the default): "

@@ -46,7 +46,8 @@ class Clusterd(Manager):
                           "--protection permit --yes")
             self.owner_of_disk(group).sh(
                 f"install -d -m 1777 {share}\n"
-                f"clusterctl add share {share} --protocol {group} --group {group} --address {ADDRESS_OF[group]} --yes")
+                f"clusterctl add share {share} --protocol {group} --group {group} --address {ADDRESS_OF[group]} --yes"
+                + (" --clients '*'" if group == "nfs" else ""))
 
     def owner_of_disk(self, group):
         """A new group starts on the node with fewer groups."""

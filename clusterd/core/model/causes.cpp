@@ -285,8 +285,8 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "A node cannot create or change a selected account, usually because another account has its ID or name there.",
      "Give one of the two accounts another ID or name, or leave it out with 'clusterctl add accounts --except NAME'."},
     {Cause::access_differs, "access-differs", Severity::warning, "users may have more access than intended",
-     "A directory above a group's files admits more users on one node, a mount lacks a restriction, a database is open to more "
-     "hosts than its own settings allow, or a console user's rights could not be ended.",
+     "A directory above a group's files admits more users on one node, a mount lacks a restriction, a database or an NFS export "
+     "is open to hosts that nobody has named, or a console user's rights could not be ended.",
      "Apply the remedy that the finding names."},
     {Cause::tunnel_failing, "tunnel-failing", Severity::warning, "the encrypted tunnel does not work",
      "The replication between the nodes cannot get through their WireGuard tunnel. A resource that has used the tunnel waits for "

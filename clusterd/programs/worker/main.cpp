@@ -70,10 +70,10 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
     };
     auto xml = read_file(options.config);
     if (!xml) return problem(xml.error());
-    bool const committed = stored && users_text(stored->config->xml) == users_text(*xml);  // perhaps by a release that stored files as they were
+    bool const committed = stored && without_added_marker(stored->config->xml) == without_added_marker(*xml);  // perhaps by a release that stored files as they were
     ParseResult parsed;
     if (!stored || !resumes() || xml->size() < long_xml) {  // else the permit would run out meanwhile, for warnings only
-        if (!committed) *xml = standard_text(*xml);
+        *xml = committed ? users_text(stored->config->xml) : standard_text(*xml);
         parsed = parse_config(*xml, options.config);
         for (auto const& p : parsed.problems)
             if (p.warning) warnings.push_back(reasons::config_file_warning(format(p, options.config)));

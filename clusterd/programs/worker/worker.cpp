@@ -70,7 +70,7 @@ void Worker::step(Event const& event) {
     reach_->after_step(now.mono);
     live_links_->after_step();
     config_file_->after_step();
-    config_changes_.add_missing_marker();
+    config_changes_.complete_stored_text();
     duties_.after_step(node_.config(), node_.decision());
 }
 
@@ -424,7 +424,8 @@ void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
     StatusReport::Sources const sources{loop_,        node_,         *store_,       counts_,     recorder_,
                                         versions_,    observations_, metrics_,      *standby_,   *guard_state_,
                                         *hosts_,      *hooks_, *fences_,      *enforcement_, *addresses_, *config_file_,
-                                        *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_, duties_};
+                                        *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_, duties_,
+                                        config_changes_};
     report_ = std::make_unique<StatusReport>(self_, sources, start_warnings);
 }
 

@@ -17,7 +17,7 @@ class WithoutDefaultUser(RedisAdapter):
     """The data is only in memory, so a kill loses it."""
 
     def __init__(self):
-        super().__init__('password-for="clusterd"', append_only=())
+        super().__init__('password-for="clusterd" reach="all"', append_only=())
         self.accepts_loss = True
 
     def prepare(self, node):

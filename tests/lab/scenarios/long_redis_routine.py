@@ -40,7 +40,7 @@ class WithTls:
 
 class Hardened(WithTls, RedisAdapter):
     def __init__(self):
-        super().__init__(RELAXED + ' password-for="clusterd"')
+        super().__init__(RELAXED + ' password-for="clusterd" reach="all"')
 
     def prepare(self, node):
         super().prepare(node)
@@ -64,7 +64,7 @@ class TwoPorts(WithTls, UnconfirmedWrites):
 
 class WithoutPasswordFile(RedisAdapter):
     def resource_xml(self):
-        return '<redis name="db" data="/var/lib/redis"/>'
+        return '<redis name="db" data="/var/lib/redis" reach="all"/>'
 
 
 def send(pair, *commands):

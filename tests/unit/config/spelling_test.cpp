@@ -129,7 +129,7 @@ TEST(Spellings, OfNfsExports) {
         "<filesystem name='f' device='/dev/sdb' mount='/srv' type='xfs' protection='permit'/>"
         "<file-share name='s' protocol='nfs' path='/srv' export-id='0' depends='f' %/>";
     expect_spellings(share, {{"server='kernel' clients='10.0.0.0/255.255.255.0, b'", "server='kernel' clients='10.0.0.0/24 b'"}});
-    expect_error(with_value(share, "server='ganesha'"), "nfs-ganesha uses 0 for its own NFSv4 root");
+    expect_error(with_value(share, "server='ganesha' clients='*'"), "nfs-ganesha uses 0 for its own NFSv4 root");
 }
 
 TEST(Spellings, AnUnsupportedFilesystemIsNotTakenForATypo) {

@@ -23,7 +23,8 @@ protected:
             return DatabaseReply{.audit = node == "alpha" ? own_ : theirs_};
         };
         try {
-            audit_adoption(plan_, {}, ask, scope_of_adoption(plan_, copy, true, mirror_command_for(plan_.server, "10.0.0.9")));
+            audit_adoption(plan_, desired_, ask,
+                           scope_of_adoption(plan_, copy, true, mirror_command_for(plan_.server, "10.0.0.9")));
         } catch (Stop const& stop) {
             return stop.message;
         }
@@ -32,6 +33,7 @@ protected:
 
     Provision const present_{ProvisionState::present}, missing_{ProvisionState::missing};
     AdoptionPlan plan_{"alpha", "beta", {.type = "mariadb", .unit = "mariadb.service", .data = "/srv/my data", .running = true}};
+    AdoptionOptions desired_;
     DatabaseAudit own_, theirs_;
     bool peer_is_old_ = false;
 };
@@ -42,6 +44,25 @@ TEST_F(AuditBeforeAdoption, AVitalLibraryThatThePeerLacksStopsIt) {
     std::string const refusal = audit();
     EXPECT_NE(refusal.find("beta lacks these libraries of the server: /lib/a.so (plugin A)."), std::string::npos) << refusal;
     EXPECT_NE(refusal.find("plugin-a"), std::string::npos);
+}
+
+TEST_F(AuditBeforeAdoption, OnlyAServerWithPasswordsIsPublished) {
+    auto const reach_for = [this](std::string const& own) {
+        own_.reach = own;
+        EXPECT_EQ(audit(), "");
+        return plan_.reach;
+    };
+    EXPECT_EQ(reach_for("nodes"), "group");
+    own_.admits_anybody = true;
+    EXPECT_EQ(reach_for("nodes"), "nodes");
+    EXPECT_EQ(reach_for("10.0.0.11"), "10.0.0.11");
+    EXPECT_EQ(reach_for("all"), "all");
+    desired_.attributes = {{"password-file", "/p"}};
+    EXPECT_EQ(reach_for("nodes"), "group") << "the file replaces the missing requirepass";
+    own_.findings.emplace_back(AuditFinding{.kind = wider_reach_kind}).add("the account 'guest'@'%'");
+    EXPECT_EQ(reach_for("nodes"), "nodes");
+    desired_.attributes = {{"reach", "group"}};
+    EXPECT_EQ(reach_for("nodes"), "group");
 }
 
 TEST_F(AuditBeforeAdoption, FilesThatWillBeCopiedAreNotMissing) {

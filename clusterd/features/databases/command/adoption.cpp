@@ -162,7 +162,7 @@ private:
     PlannedAdoption add(AdoptionPlan& plan, CheckedFile const& active, std::uint64_t revision) {
         CheckedFile const original = parsed_configuration(procedures::without_staging_group(active.xml));
         machine::FirstCopy const copy = order_.with_files ? plan_database_files(pair_, plan, original.spec) : machine::FirstCopy();
-        if (order_.addition.address.empty() && joins_application(plan, original)) order_.desired.publication = Publication::none;
+        if (order_.addition.address.empty() && joins_application(plan, original)) order_.desired.publishes = false;
         audit(plan, copy);
         editing::Edit const edit = procedures::value_or_stop(
             editing::with_addition(original.xml, original.spec, completed_addition(order_.addition, plan, copy)), exit_refused);
@@ -227,11 +227,15 @@ private:
         pair_.unlock();
         if (!options_.no_wait) await_first_replica(pair_, adoption);
         if (options_.silent) return exit_done;
+        Spec const spec = parsed_configuration(pair_.nodes[0]->configuration()).spec;
+        ResourceSpec const* const database = find_by_name(spec, adoption.resource).resource;
         std::string const& address = order_.addition.address;
-        return pair_.finish(fmt::format(
-            "{} has its primary on {}, and the replica on {} is {}.{}", adoption.resource, primary,
-            primary == adoption.primary ? adoption.replica : adoption.primary, options_.no_wait ? "being built" : "current",
-            address.empty() ? "" : " Point the clients to " + address.substr(0, address.find('/')) + "."));
+        std::string const to_clients = database == nullptr || is_reached_at_group(*database)
+                                           ? " Point the clients to " + address.substr(0, address.find('/')) + "."
+                                           : " " + reach_in_words(Attributes(database->attributes).text("reach"));
+        return pair_.finish(fmt::format("{} has its primary on {}, and the replica on {} is {}.{}", adoption.resource, primary,
+                                        primary == adoption.primary ? adoption.replica : adoption.primary,
+                                        options_.no_wait ? "being built" : "current", address.empty() ? "" : to_clients));
     }
 
     Options const& options_;

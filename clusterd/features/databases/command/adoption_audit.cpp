@@ -52,21 +52,33 @@ void present_findings(AdoptionPlan& plan, std::vector<AuditFinding> const& findi
                            offer.empty() ? "" : "\n", offer)};
 }
 
+// The ways into the server that will need no password. An older node reports only that there is one, and only for Redis.
+std::optional<AuditFinding> passwordless_logins(AdoptionOptions const& desired, DatabaseAudit const& audit) {
+    if (!audit.admits_anybody.value_or(false)) return std::nullopt;
+    auto const found = std::ranges::find(audit.findings, std::string(wider_reach_kind), &AuditFinding::kind);
+    AuditFinding logins{.statement = "Clients need no password", .remedy = "Set requirepass in the server's configuration."};
+    if (found != audit.findings.end())
+        logins = *found;
+    else
+        logins.add(missing_requirepass);
+    if (replaces_requirepass(desired.attributes) && logins.objects.front() == missing_requirepass) return std::nullopt;
+    return logins;
+}
+
 void choose_reach(AdoptionPlan& plan, AdoptionOptions const& desired, DatabaseAudit const& audit) {
-    bool const is_open = audit.admits_anybody.value_or(false);
-    bool const is_withheld = desired.publication == Publication::with_password && is_open;
+    auto const logins = passwordless_logins(desired, audit);
     plan.reach = audit.reach.value_or(reach_of_all);
-    if (desired.publication != Publication::none && !is_withheld) plan.reach = published_reach(plan.reach);
+    bool const is_withheld = desired.publishes && logins && plan.reach != reach_of_all && !desired.attributes.contains("reach");
+    if (desired.publishes && !logins) plan.reach = published_reach(plan.reach);
     if (desired.attributes.contains("reach")) plan.reach = desired.attributes.at("reach");
-    if (is_open && plan.reach != reach_of_nodes)
+    if (is_withheld)
         plan.warnings.push_back(fmt::format(
-            "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
-            plan.server.port, plan.server.config));
-    else if (is_withheld)
-        plan.warnings.push_back(fmt::format(
-            "Redis has no password, so it stays closed to other machines. To open it at the group's address, first set requirepass "
-            "in {}, or later set reach=\"group\" with 'clusterctl edit'.",
-            plan.server.config));
+            "{} The server therefore stays closed to other machines at the group's address. {} After the adoption, you also need "
+            "reach=\"{}\", which 'clusterctl edit' sets without a restart.",
+            audit_sentence(*logins, 200), logins->remedy, published_reach(plan.reach)));
+    else if (logins && plan.reach != reach_of_nodes)
+        plan.warnings.push_back(fmt::format("{} Other machines that reach port {} can use the data with NO PASSWORD. {}",
+                                            audit_sentence(*logins, 200), plan.server.port, logins->remedy));
 }
 
 }  // namespace
@@ -85,6 +97,7 @@ void audit_adoption(AdoptionPlan& plan, AdoptionOptions const& desired, AskAbout
     DatabaseRequest request{.step = DatabaseStep::audit, .server = plan.server, .root_password = desired.root_password};
     std::optional<DatabaseAudit> own = audit_on(plan.primary, request, ask);
     choose_reach(plan, desired, own.value_or(DatabaseAudit()));
+    if (own) std::erase_if(own->findings, [](AuditFinding const& each) { return each.kind == wider_reach_kind; });
     request.root_password.clear();
     request.needs = own ? own->needs : std::vector<MachineNeed>();
     std::optional<DatabaseAudit> const theirs = audit_on(plan.replica, request, ask);

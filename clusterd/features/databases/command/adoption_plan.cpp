@@ -137,7 +137,7 @@ editing::Addition completed_addition(editing::Addition addition, AdoptionPlan co
     // Without this attribute, the new secret would replace the clients' password.
     if (plan.server.type == "redis" && !given.contains("password-file")) found.emplace_back("password-for", "clusterd");
     found.insert(found.end(), plan.attributes.begin(), plan.attributes.end());
-    if (plan.reach != reach_of_all) found.emplace_back("reach", plan.reach);
+    found.emplace_back("reach", plan.reach);
     std::erase_if(found, [&given](auto const& attribute) { return given.contains(attribute.first); });
     addition.attributes.insert(addition.attributes.begin(), found.begin(), found.end());
     addition.kind = editing::Addition::Kind::database;

@@ -15,9 +15,6 @@
 
 namespace clusterd::tool {
 
-// Whether other machines are to reach the server at its group's address, even if it has not listened there.
-enum class Publication : std::uint8_t { none, with_password, wanted };
-
 struct AdoptionOptions {
     std::string type = {};
     std::string unit = {};  // It is empty unless the user has named one server's unit.
@@ -25,7 +22,8 @@ struct AdoptionOptions {
     std::string primary = {};
     std::string root_password = {};
     layouts::Family family = layouts::Family::debian;
-    Publication publication = Publication::wanted;
+    // Other machines are to reach the server at its group's address, if it asks them for a password.
+    bool publishes = true;
 };
 
 // In both arrays, the node on which the command runs comes first.

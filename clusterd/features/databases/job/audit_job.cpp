@@ -11,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace clusterd {
 namespace {
 
@@ -47,20 +49,19 @@ Result<machine::AuditedServer> audited_server_of(ResourceSpec const& resource) {
     return audited;
 }
 
-// A database that has a group and a password to itself is there for other machines.
-void audit_reach(GroupSpec const& group, ResourceSpec const& resource, DatabaseAudit& audit) {
-    Attributes const given(resource.attributes);
-    std::string const own = audit.reach.value_or(reach_of_all);
-    if (own == reach_of_all || resource.attributes.contains("reach") || !listens_on_all_addresses(resource)) return;
-    bool const is_open = audit.admits_anybody.value_or(false) && given.text("password-for") == "clusterd";
-    if (!is_open && !has_application(group)) return;
-    AuditFinding finding{wider_reach_kind, AuditWeight::risk,
-                         "Every host can connect, which the server's own settings would not allow",
-                         fmt::format("With 'clusterctl edit', give it reach=\"{}\", or reach=\"{}\" if other machines use the "
-                                     "group's address. Nothing restarts.",
-                                     own, published_reach(own))};
-    finding.add("port " + given.text("port"), is_open ? "no password" : "");
-    audit.findings.push_back(std::move(finding));
+// A login without a password is the cluster's concern if the cluster admits more machines than the server's own settings would.
+void audit_reach(ResourceSpec const& resource, DatabaseAudit& audit) {
+    auto const logins = std::ranges::find(audit.findings, std::string(wider_reach_kind), &AuditFinding::kind);
+    if (logins == audit.findings.end()) return;
+    std::string const own = audit.reach.value_or(reach_of_all), reach = Attributes(resource.attributes).text("reach", reach_of_all);
+    bool const is_wider = own != reach_of_all && reach != own && reach != reach_of_nodes && listens_on_all_addresses(resource);
+    // The driver reports ACL rules that override its password.
+    if (!is_wider || (resource.type == "redis" && replaces_requirepass(resource.attributes))) {
+        audit.findings.erase(logins);
+        return;
+    }
+    logins->statement = "Other machines can use the data without a password";
+    logins->remedy += fmt::format(" Or give the resource reach=\"{}\" with 'clusterctl edit', which restarts nothing.", own);
 }
 
 DatabaseAudit perform_audit_order(AuditOrder const& order) {
@@ -71,7 +72,7 @@ DatabaseAudit perform_audit_order(AuditOrder const& order) {
     if (!audited) return {.error = audited.error()};
     if (order.needs) return machine::check_needs(*audited, *order.needs);
     DatabaseAudit audit = machine::audit_database(*audited);
-    audit_reach(*find_by_name(*parsed.spec, order.resource).group, *resource, audit);
+    audit_reach(*resource, audit);
     // The configuration has settled these.
     Attributes const given(resource->attributes);
     std::erase_if(audit.findings, [&](AuditFinding const& finding) {

@@ -6,6 +6,7 @@
 #include "clusterd/features/protect/command/profile_settings.hpp"
 #include "clusterd/features/protect/machine/jobs.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
+#include "config/default_access.hpp"
 #include "config/edit/accounts_edit.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/edit/finishing.hpp"
@@ -92,7 +93,7 @@ void add_containers_to(ApplicationEdit& edit, Plan const& plan, std::string cons
     for (editing::ElementText const& each : root.children)
         if (each.tag == "group" && each.value("name") == plan.group)
             editor.append(each, container_elements(plan, names, needed, address));
-    edit.xml = editor.result();
+    edit.xml = with_same_reach(editor.result(), edit.xml);
 }
 
 // A volume's directory is called _data, and an anonymous volume has 64 digits as its name.

@@ -123,6 +123,11 @@ std::optional<int> prepare_share(Options const& options, editing::Addition& addi
     if (addition.kind != editing::Addition::Kind::share) return std::nullopt;
     bool const is_smb = share_of(addition).attributes["protocol"] == "smb";
     if (share.no_sync && !is_smb) throw Stop{exit_usage, "--no-sync needs '--protocol smb'"};
+    if (auto const given = share_of(addition).attributes;
+        given.contains("protocol") && given.at("protocol") == "nfs" && !given.contains("clients"))
+        throw Stop{exit_usage,
+                   "an NFS export needs --clients, because NFS believes a client about who its user is. Name the hosts and "
+                   "networks that may mount it, as in --clients 10.0.0.0/24, or use --clients '*' for every host"};
     bool const can_protect = protect::can_protect_here(options) && !share.no_protect && with_files && choices.confirm.empty() &&
                              !choices.revision && !addition.depends;
     if (!share.storage.empty() && !can_protect)

@@ -151,8 +151,7 @@ private:
         AdoptionOrder order;
         order.addition.group = plan_.group;
         order.addition.address = protection_.address;
-        if (std::string const& reach = protection_.surroundings.reach; reach != reach_of_all)
-            order.addition.attributes.emplace_back("reach", reach);
+        order.addition.attributes.emplace_back("reach", protection_.surroundings.reach);
         order.desired = adoption_options(unit, here().name, "");
         order.desired.root_password = protection_.request.root_password;
         auto const planned = plan_confirmed_adoption(*pair_, order);

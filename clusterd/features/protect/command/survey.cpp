@@ -402,7 +402,7 @@ private:
         if (!request.root_password.empty()) desired.root_password = request.root_password;
         // An application's address is not meant for its database.
         bool const is_alone = found_.facts.units.empty() && found_.facts.containers.empty();
-        desired.publication = is_alone && !request.requested.address.empty() ? Publication::with_password : Publication::none;
+        desired.publishes = is_alone && !request.requested.address.empty();
         auto adoption = survey_databases(desired, {here().name, peer().name}, ask);
         if (!adoption || std::ranges::count(request.requested.with, adoption->server.data) > 0 || takes_as_data(*adoption)) {
             request.requested.unreplicated.insert(unit);

@@ -72,6 +72,7 @@ void survey_database(Session& session) {
                    scope_of_adoption(*adoption, copy, !answers.no_files, setup_on_mirror(session, *adoption)));
     session.database = completed_addition({}, *adoption, copy);
     session.database.address = answers.address;
+    session.database_is_closed = adoption->reach != reach_of_all && !adoption->reach.starts_with(reach_of_group);
     plan.adoption = describe_adoption(*adoption, copy);
     std::ranges::copy(adoption->warnings, std::back_inserter(plan.warnings));
     std::ranges::copy(copy.notes, std::back_inserter(plan.warnings));

@@ -109,9 +109,11 @@ void print_result(Session const& session, std::optional<protect::Outcome> const&
     if (!session.state_left_behind.empty() && !session.answers.skip_test)
         dialog.say(fmt::format("No failover was tested, because it would leave behind: {}.", listed(session.state_left_behind)));
     if (!plan.database.empty())
-        dialog.say(
-            "Point the database's clients to that address. To spare them, setup has not moved the database; 'clusterctl drill " +
-            plan.group + "' tests that.");
+        dialog.say(fmt::format("{}, setup has not moved the database; 'clusterctl drill {}' tests that.",
+                               session.database_is_closed
+                                   ? "The database is closed to other machines at that address. To spare its clients"
+                                   : "Point the database's clients to that address. To spare them",
+                               plan.group));
     dialog.say(promise_of(plan));
     print_warnings(dialog, session.order.warnings);
     char const* const sudo = sudo_caller().empty() ? "" : "sudo ";

@@ -24,6 +24,7 @@ struct Session final : TerminalPair {
     Delays delays = {};
     Plan plan = {};
     editing::Addition database = {};            // See database.hpp.
+    bool database_is_closed = false;            // It has no password, so it is not published at the address.
     Texts state_left_behind = {};               // Of the services. It forbids the test.
     std::array<std::string, 2> operators = {};  // See caller_access.hpp. Each node has a user's name, or an empty text.
     std::string command;

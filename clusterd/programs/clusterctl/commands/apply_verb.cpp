@@ -20,6 +20,7 @@
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "config/default_access.hpp"
 #include "config/defaults_marker.hpp"
 #include "config/edit/command_stamp.hpp"
 #include "config/parse.hpp"
@@ -116,6 +117,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (stored_text(file.xml, true) == stored_text(counts.xml, true) && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
+    if (auto const objection = objection_to_omission(counts.spec, file.spec, file.xml)) throw Stop{exit_refused, "refused: " + *objection};
     advise_renumbering(options, counts.spec, file.spec);
     bool const asks = !how.yes && user_can_answer();  // A script has agreed by calling the command.
     // Whoever names the active revision has seen it.
@@ -229,7 +231,9 @@ int plan_apply(Options const& options, std::string const& path) {
     warn_about_dropped_jobs(counts.spec, file.spec);
     warn_about_unseen_changes(options, counts.xml, file.xml);
     if (!options.json) show_preflight(options, preflight);
-    return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
+    auto const objection = objection_to_omission(counts.spec, file.spec, file.xml);
+    if (objection) fmt::print(stderr, "clusterctl: apply would refuse the file: {}\n", printable(*objection));
+    return compare(counts.spec, file.spec).fixed.empty() && !objection ? exit_done : exit_refused;
 }
 
 namespace {

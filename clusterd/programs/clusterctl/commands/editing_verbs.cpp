@@ -293,7 +293,8 @@ void add_share_options(Syntax const& share, EditRequest& request) {
     share.add_option("PATH", request.addition.subject, "The directory to share").required();
     share.add_option("--protocol", request.options["protocol"], "smb or nfs").required().type_name("NAME");
     share
-        .add_option("--clients", request.options["clients"], "NFS: the networks and hosts that may mount the export (default: all)")
+        .add_option("--clients", request.options["clients"],
+                    "NFS, required: the networks and hosts that may mount the export, or '*' for all")
         .type_name("LIST");
     share
         .add_option("--writers", request.share.writers,

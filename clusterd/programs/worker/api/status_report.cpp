@@ -279,6 +279,7 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
     from_.hooks.add_warnings(status);
     for (Reason const& warning : start_warnings_) status.warn(Cause::start_warning, text_of(warning));
     if (status.facts.has_state) from_.config_file.warn(from_.node.config()->hash, status);
+    from_.config_changes.add_warnings(status);
     if (from_.enforcement.gate().state() == Gate::State::active &&
         !gate::pace_for(from_.node.timing().permit, gate::kernel_tick()).stays_open)
         status.warn(Cause::start_warning,

@@ -6,6 +6,7 @@
 #include "clusterd/adapters/metrics/text.hpp"
 #include "clusterd/programs/worker/api/metrics_service.hpp"
 #include "clusterd/programs/worker/api/observations.hpp"
+#include "clusterd/programs/worker/configuration/config_changes.hpp"
 #include "clusterd/programs/worker/configuration/config_file_watch.hpp"
 #include "clusterd/programs/worker/duties/duties.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
@@ -50,6 +51,7 @@ public:
         QuorumAccess const& quorum;
         KeyChange const& key_change;
         Duties const& duties;
+        ConfigChanges const& config_changes;
     };
     StatusReport(NodeIndex self, Sources const& sources, std::vector<Reason> start_warnings);
 

@@ -4,6 +4,7 @@
 #include "clusterd/programs/worker/configuration/data_changes.hpp"
 #include "clusterd/programs/worker/duties/duties.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/default_access.hpp"
 #include "config/defaults_marker.hpp"
 
 #include <utility>
@@ -24,9 +25,11 @@ void ConfigChanges::apply(Command command) {
 }
 
 // Beside version 0.7.0, the marker would also change the peer's resources. A rollback could take it away again.
-void ConfigChanges::add_missing_marker() {
+void ConfigChanges::complete_stored_text() {
     DecisionPtr const decision = uses_.node.decision();
-    if (!decision || decision->config->spec.has_marker || decision->unconfirmed.until_wall_ms != 0) return;
+    if (!decision) return;
+    inherited_.follow(decision->config);
+    if ((decision->config->spec.has_marker && !inherited_.is_unwritten()) || decision->unconfirmed.until_wall_ms != 0) return;
     Now const now = uses_.loop.now();
     bool const leads_pair = leader_of(decision->id.term) == uses_.self && uses_.node.resume_state().role == Role::joined;
     if (!leads_pair || !uses_.node.may_start() || !uses_.versions.peer_has_one_behaviour() || now.mono < next_marking_) return;
@@ -37,7 +40,7 @@ void ConfigChanges::add_missing_marker() {
     command.user = "clusterd";
     command.reason = "both nodes are upgraded";
     command.base = decision->config->hash;
-    uses_.reader.read_in_background(decision->config->xml, "the configuration", Standing::counts, true,
+    uses_.reader.read_in_background(users_text(decision->config->xml), "the configuration", Standing::counts, true,
                                     [this, command](Result<ConfigPtr> const& config) mutable {
                                         if (!config) return;
                                         command.config = *config;
@@ -48,6 +51,8 @@ void ConfigChanges::add_missing_marker() {
 void ConfigChanges::parsed(Command command, Result<ConfigPtr> const& config) {
     Result<Done> const usable = config ? uses_.versions.check_readable(uses_.node.spec(), (*config)->xml) : config.failure();
     if (!usable) return refused_({command.id, Outcome::refused, "nothing was changed: " + usable.error()});
+    if (auto const objection = objection_to_omission(uses_.node.spec(), (*config)->spec, users_text((*config)->xml)))
+        return refused_({command.id, Outcome::refused, "nothing was changed: " + *objection});
     command.config = *config;
     check_data_change({uses_.duties, uses_.self, uses_.node.spec()}, command, [this, command](Result<Done> const& safe) {
         if (!safe) return refused_({command.id, Outcome::refused, "nothing was changed: " + safe.error()});

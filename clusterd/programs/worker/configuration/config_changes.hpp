@@ -4,6 +4,7 @@
 
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
+#include "clusterd/programs/worker/configuration/inherited_access.hpp"
 #include "clusterd/programs/worker/event_queue.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/peer/mixed_versions.hpp"
@@ -31,8 +32,10 @@ public:
 
     // The command's configuration has only its XML. It is parsed and checked first.
     void apply(Command command);
-    // Gives an older pair's configuration the marker of config/defaults_marker.hpp, once both nodes are upgraded and joined.
-    void add_missing_marker();
+    // Gives an older pair's configuration the marker of config/defaults_marker.hpp and the former values of
+    // config/default_access.hpp, once both nodes are upgraded and joined.
+    void complete_stored_text();
+    void add_warnings(Status& status) const { inherited_.warn(status); }
     void roll_back(effect::RevertConfiguration const& rollback);
 
 private:
@@ -44,6 +47,7 @@ private:
     std::string node_name_;
     Uses uses_;
     std::function<void(effect::CommandUpdate const&)> refused_;
+    InheritedAccess inherited_;
     Instant next_marking_ = long_ago;
     bool prepares_rollback_ = false;
     Hash failed_rollback_{};  // The configuration for which a failed rollback has been recorded.

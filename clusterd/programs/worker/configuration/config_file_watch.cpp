@@ -27,9 +27,12 @@ void examine_config_text(std::string const& path, std::string const& bytes, Conf
     std::string const text = standard_text(bytes);
     ParseResult const parsed = parse_config(text, path);
     file.hashes = {hash_config(bytes), hash_config(text)};
-    for (bool const has_marker : {false, true})
-        if (parsed.spec)
-            file.hashes.push_back(hash_config(stored_text(parsed.rewritten.empty() ? text : parsed.rewritten, has_marker)));
+    std::string const& readable = parsed.rewritten.empty() ? text : parsed.rewritten;
+    // Version 0.7.0 has stored a file with only the marker, also one that breaks a newer rule.
+    if (parsed.spec || parse_config(text, path, Standing::counts).spec)
+        for (bool const has_marker : {false, true})
+            for (std::string const& stored : {with_marker(readable, has_marker), stored_text(readable, has_marker)})
+                file.hashes.push_back(hash_config(stored));
     for (auto const& problem : parsed.problems) {
         if (problem.warning) file.advice.push_back(format(problem, path));
         if (problem.warning || !file.error.empty()) continue;

@@ -1,6 +1,7 @@
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
 
 #include "clusterd/wire/config_hash.hpp"
+#include "config/default_access.hpp"
 #include "config/defaults_marker.hpp"
 
 namespace clusterd {
@@ -17,6 +18,8 @@ Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Sta
     if (marker) {
         xml = stored_text(parsed.rewritten.empty() ? std::move(xml) : std::move(parsed.rewritten), *marker);
         if (xml.size() > config_max_bytes) return Error{file_name + " is too large: a configuration may have at most 4 MiB"};
+    } else {
+        reopen_former_access(*parsed.spec, parsed.rewritten.empty() ? xml : parsed.rewritten);
     }
     auto config = std::make_shared<Config>();
     config->hash = hash_config(xml);

@@ -11,7 +11,7 @@ from tools import wait_for
 
 SERVERS = ("samba", "nfs-ganesha", "nfs-ganesha-vfs", "cups", "redis-server", "podman", "runc", "busybox-static")
 ADDITIONS = ("share /srv/office --protocol smb --group smb --address 10.0.0.101 --storage copy",
-             "share /srv/projects --protocol nfs --group nfs --address 10.0.0.102 --storage copy",
+             "share /srv/projects --protocol nfs --clients 10.0.0.0/24 --group nfs --address 10.0.0.102 --storage copy",
              f"printer plotter --device socket://{CLIENT}:9100 --group cups --address 10.0.0.103 --storage copy",
              "database redis --name cache --group database --address 10.0.0.104 --data /srv/cache --port 6390",
              "address 10.0.0.105/24 --group address")

@@ -32,7 +32,7 @@ CLUSTER = cluster_with(f"""
     <ip-address name="files-ip" address="{ADDRESS}/24" interface="eth0" depends="media and (docs or pictures)"/>
   </group>
   <group name="kept" preferred="alpha" start="manual">
-    <file-share name="locks" protocol="nfs" path="{MOUNT}/locks" grace="yes"/>
+    <file-share name="locks" protocol="nfs" path="{MOUNT}/locks" clients="*" grace="yes"/>
   </group>
   <expected-difference in="state:smbd.service"/>
   <expected-difference in="state:nfs-ganesha.service"/>

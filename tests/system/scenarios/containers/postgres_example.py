@@ -1,5 +1,6 @@
 """The example postgresql-replicated.xml for examples.py."""
 from harness.exampleclients import postgres
+from harness.network import CLIENT
 from harness.probe import expect
 from tools import wait_for
 
@@ -26,7 +27,7 @@ class ReplicatedPostgres:
     def prepare(self, pair, node):
         node.write("/etc/clusterd/secrets/pg", "example\n", 0o600)
         with open(f"{node.root}{CONFIGURATION}/pg_hba.conf", "a") as file:
-            file.write("host postgres clusterd 10.0.0.0/24 trust\n")
+            file.write(f"host postgres clusterd {CLIENT}/32 trust\n")
 
     def begin(self, pair, node):
         sql(node, "CREATE ROLE clusterd LOGIN; CREATE TABLE orders AS SELECT generate_series(1, 1000)")

@@ -35,7 +35,7 @@ def expect_no_hold(pair, nodes, orders):
 
 
 def replace_each_database(xml):
-    xml = re.sub(r"<redis [^>]*", lambda found: re.sub(r'\s(reach|password-file|password-for)="[^"]*"', "", found[0]), xml)
+    xml = re.sub(r"<redis [^>]*", lambda found: re.sub(r'\s(password-file|password-for)="[^"]*"', "", found[0]), xml)
     return re.sub("<(postgres|mariadb) ", r'\g<0>hang-timeout="11s" ', xml)
 
 

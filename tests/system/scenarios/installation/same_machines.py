@@ -175,7 +175,7 @@ def change_and_cut_power(pair):
     clients_get("first")
     shell(pair.alpha, f"""N=second; {CERTIFICATES}sed -i s/first/second/ /etc/nginx/conf.d/shop.conf /etc/haproxy/haproxy.cfg
 sed -i '0,/^.global.$/s//&\\n   server string = second/' /etc/samba/smb.conf
-echo 'hostssl all postgres 10.0.0.0/24 trust' >>{PG}/pg_hba.conf; echo 'lock_timeout = 42s' >>{PG}/postgresql.conf""")
+echo 'hostssl all postgres {CLIENT}/32 trust' >>{PG}/pg_hba.conf; echo 'lock_timeout = 42s' >>{PG}/postgresql.conf""")
     files = (f"cat /etc/nginx/conf.d/* /etc/haproxy/*.cfg /etc/samba/smb.conf {PG}/*.conf /etc/ssl/db.* /etc/ssl/private/proxy.pem "
              "/etc/letsencrypt/live/shop/*")
     wait_for("beta to have the changes", lambda: pair.alpha.sh(files) == pair.beta.sh(files), limit=60, every=0.5)

@@ -216,8 +216,8 @@ def expect_reach(port, service, *wanted):
              lambda: set(filter(connects, (service, *ADDRESSES.values()))) == set(wanted), limit=20)
 
 
-def set_reach(node, attribute):
-    node.sh(f"clusterctl show config | sed 's/reach=\"nodes\"/{attribute}/' >/root/next.xml")
+def set_reach(node, reach):
+    node.sh(f"clusterctl show config | sed 's/reach=\"nodes\"/reach=\"{reach}\"/' >/root/next.xml")
     node.clusterctl("apply", "/root/next.xml", "--yes")
 
 
@@ -241,8 +241,7 @@ def test_two_databases(pair):
     has(alpha.clusterctl("protect", "notes", *COPY, "--without", "/srv/secret", "--yes"),
         "Database postgresql@", "/var/lib/redis, less", "append-only log", "and back")
     expect_reach(5432, SERVICE)
-    set_reach(alpha, "")
-    await_finding(alpha, "Every host can connect")
+    set_reach(alpha, "all")
     expect_reach(5432, SERVICE, SERVICE, *ADDRESSES.values())
     app.group = "main"
     moves(app, beta)
@@ -277,7 +276,7 @@ def test_databases_alone(pair):
     expect_reach(3306, "10.0.0.101", "10.0.0.101")
     expect_reach(5432, "10.0.0.102", "10.0.0.102")
     expect_reach(6379, "10.0.0.103")
-    set_reach(alpha, 'reach="group"')
+    set_reach(alpha, "group")
     expect_reach(6379, "10.0.0.103", "10.0.0.103")
 
 

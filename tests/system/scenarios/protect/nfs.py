@@ -137,7 +137,7 @@ class NfsServer(Application):
     def add_share(self):
         self.alpha.sh("mkdir /srv/added")
         self.alpha.clusterctl("add", "share", "/srv/added", "--protocol", "nfs", "--address", self.address,
-                              "--set", "squash=none", "--yes")
+                              "--clients", "10.0.0.0/24", "--set", "squash=none", "--yes")
         self.locks.append(Lock(self.kernel_client, "/srv/added", self.mount(self.added_export), "added"))
 
     def freeze_worker(self):
@@ -196,7 +196,7 @@ class GaneshaOnBoth(Ganesha):
             node.systemctl("restart", "nfs-ganesha")
         self.alpha.clusterctl("add", "address", self.service_address, "--group", self.group)
         self.alpha.clusterctl("add", "share", f"{disk}/old", "--protocol", "nfs", "--set", "grace=yes", "--set", "squash=none",
-                              "--no-files", "--yes")
+                              "--clients", "*", "--no-files", "--yes")
         self.address = self.service_address
         client.boot()
         mount = self.mount("/old")

@@ -54,7 +54,7 @@ def day(office):
         office.type("echo 'NFS_CORE_PARAM { Allow_Set_Io_Flusher_Fail = true; }' >>/etc/ganesha/ganesha.conf\n"
                     "systemctl restart nfs-ganesha")
     office.type(f"install -d -m 1777 {EXPORT}")
-    office.clusterctl("add", "share", EXPORT, "--protocol", "nfs", "--address", SERVICE, "--yes")
+    office.clusterctl("add", "share", EXPORT, "--protocol", "nfs", "--clients", "10.0.0.0/24", "--address", SERVICE, "--yes")
     mount(office, office.client)
     holder = office.client.start("holder", ["python3", "-BIS", "-c", HOLDER])
     writer = Writer(office.client, "/mnt/projects/documents", office.pause_of_writers)

@@ -14,7 +14,7 @@ SMALL = "/dev/small"
 FILES = ["/usr/bin/python3", "-B", f"{TOP}/tests/system/harness/numbered_files.py"]
 # The setting of `add share`, and the client's type, source and options.
 SHARES = {"smb": ("guest=yes", "cifs", f"//{SERVICE}/smb", "guest,echo_interval=10"),
-          "nfs": ("server=kernel", "nfs", f"{SERVICE}:/mnt/files/nfs", "vers=3,nolock,timeo=100")}
+          "nfs": ("server=kernel --clients 10.0.0.0/24", "nfs", f"{SERVICE}:/mnt/files/nfs", "vers=3,nolock,timeo=100")}
 
 
 def furnish(node, *unused_units):

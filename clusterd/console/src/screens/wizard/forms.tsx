@@ -145,7 +145,7 @@ export function ShareForm({ status, again }: FormProps) {
           {...binding.text("writers")}
         />
         {isNfs ? (
-          <TextField label="Clients" help="The networks that may mount it. By default, all may." {...binding.text("clients")} />
+          <TextField label="Clients" required help="Networks that may mount it, or * for all." {...binding.text("clients")} />
         ) : (
           <TextField label="Name of the share" help="By default, the directory's name." {...binding.text("name")} />
         )}

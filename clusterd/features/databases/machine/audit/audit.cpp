@@ -59,6 +59,11 @@ void AuditReport::need(MachineNeed wanted) {
         result.error = "the server takes more than " + std::to_string(MachineNeed::most) + " things from its machine";
 }
 
+void AuditReport::admits_without_password(std::string_view login, char const* remedy) {
+    add({wider_reach_kind, AuditWeight::risk, "Clients need no password", remedy}, login);
+    result.admits_anybody = true;
+}
+
 void AuditReport::listens_on(std::vector<std::string> const& places) {
     std::vector<std::string> addresses = places;
     for (std::string const& place : places) {

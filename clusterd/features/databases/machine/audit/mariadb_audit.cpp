@@ -74,6 +74,15 @@ constexpr AuditRule statement_logging{"statement-logging", AuditWeight::note,
 constexpr AuditRule own_gtid_domain{"gtid-domain", AuditWeight::note, "New transactions will be in GTID domain 0 instead",
                                     "Check any replica that filters by domain."};
 
+// The second column is 1 for an account of one host. An account can have further ways to log in, which 'auth_or' lists.
+constexpr char const* passwordless_accounts_query = R"sql(
+    SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)), Host REGEXP '^[^%_/]+$' FROM mysql.global_priv
+    WHERE Host NOT REGEXP '^(127[.][0-9.%]+|::1|localhost|localhost[.]localdomain)$' AND Host <> @@hostname
+    AND Priv NOT REGEXP '"(is_role|account_locked)": *true' AND (
+        IFNULL(JSON_VALUE(Priv, '$.plugin'), '') IN ('', 'mysql_native_password', 'mysql_old_password')
+        AND IFNULL(JSON_VALUE(Priv, '$.authentication_string'), '') = ''
+        OR JSON_EXTRACT(Priv, '$.auth_or') REGEXP '"mysql_(native|old)_password"(, *"authentication_string": *"")? *[}]');)sql";
+
 using MariadbRows = std::vector<std::vector<std::string>>;
 
 std::map<std::string, std::string> const& options_that_shape_the_data() {
@@ -148,6 +157,7 @@ public:
         auto const login = mariadb_administrator(server_, audited_.root_password, audited_.password_file);
         if (!login) throw std::runtime_error("clusterd cannot log in to the server");
         login_ = *login;
+        audit_accounts();
         audit_variables();
         if (!audited_.is_managed) preview_changes();
         audit_libraries();
@@ -216,6 +226,13 @@ private:
                                                                : entry->path().extension() == ".isl";
             if (is_outside) report_.add(outer_tables, entry->path().lexically_relative(server_.data).string());
         }
+    }
+
+    // A running pair is not warned about a single host that its administrator has named.
+    void audit_accounts() {
+        for (auto const& row : ask(passwordless_accounts_query, 2))
+            if (row[1] != "1" || !audited_.is_managed)
+                report_.admits_without_password("the account " + row[0], "Use ALTER USER to set a password, or DROP USER.");
     }
 
     void audit_variables() {

@@ -56,6 +56,10 @@ constexpr char const* postgres_server_query = R"(
     SELECT 'folder', 'libraries', current_setting('dynamic_library_path');
     SELECT 'listen', current_setting('listen_addresses'), coalesce(
         (SELECT setting FROM pg_file_settings WHERE lower(name) = 'listen_addresses' ORDER BY seqno DESC LIMIT 1), 'localhost');
+    SELECT 'trusted', format('line %s of pg_hba.conf has the method %s', line_number, auth_method),
+        CASE WHEN netmask IN ('255.255.255.255', 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff') THEN 'one host' ELSE '' END
+        FROM pg_hba_file_rules WHERE type <> 'local' AND auth_method IN ('trust', 'ident')
+        AND address !~ '^(127[.][0-9.]+|::1|localhost|samehost)$';
     SELECT 'setting', lower(name), value FROM (
         SELECT name, setting FROM pg_settings WHERE source <> 'client'
         UNION SELECT name, setting FROM pg_file_settings WHERE applied OR error IS NOT NULL AND name IS NOT NULL
@@ -171,6 +175,9 @@ private:
     void take(std::string const& tag, std::string const& name, std::string const& detail) {
         if (postgres_rules().contains(tag)) report_.add(postgres_rules().at(tag), name, detail);
         if (tag == "listen") report_.listens_on(words_between(audited_.is_managed ? detail : name, ", "));
+        // A running pair is not warned about a single host that its administrator has named.
+        if (tag == "trusted" && (detail.empty() || !audited_.is_managed))
+            report_.admits_without_password(name, "Use the method scram-sha-256 there.");
         if (tag == "folder") folders_[name] = detail;
         if (tag == "database") databases_.push_back(name);
         if (tag == "setting") take_setting(name, detail);

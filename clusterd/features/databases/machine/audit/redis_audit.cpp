@@ -2,6 +2,7 @@
 #include "clusterd/features/databases/machine/audit/report.hpp"
 #include "clusterd/features/databases/machine/servers.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "config/resource_types/reach.hpp"
 
 #include <strings.h>
 #include <algorithm>
@@ -54,6 +55,26 @@ void audit_redis_modules(AuditedServer const& audited, RedisConfiguration const&
             report.add(unsaved_modules, lines[line]);
 }
 
+// Returns why a client needs no password, or an empty string. With a rule for the user `default`, or an ACL file, Redis ignores
+// 'requirepass'.
+std::string lack_of_redis_password(AuditedServer const& audited, RedisConfiguration const& own) {
+    std::string const acl_file = own.value("aclfile");
+    auto const users = acl_file.empty() ? own : read_redis_configuration(std::filesystem::path(audited.server.data) / acl_file);
+    if (!users) return "the ACL file cannot be read";
+    bool has_default = false;
+    for (auto const& words : users->lines) {
+        if (words[0] != "user") continue;
+        has_default = has_default || words[1] == "default";
+        auto const has = [&words](char const* rule) {
+            return std::ranges::any_of(words, [rule](std::string const& word) { return ::strcasecmp(word.c_str(), rule) == 0; });
+        };
+        if (has("on") && has("nopass")) return "the user " + words[1] + " has the rule nopass";
+    }
+    if (has_default) return {};
+    if (!acl_file.empty()) return "the ACL file lacks the user default";
+    return own.value("requirepass").empty() ? missing_requirepass : "";
+}
+
 // In protected mode, a server without a password serves only local clients, wherever it listens.
 void audit_redis_reach(AuditedServer const& audited, RedisConfiguration const& own, AuditReport& report) {
     std::vector<std::string> places{"*"};
@@ -61,12 +82,12 @@ void audit_redis_reach(AuditedServer const& audited, RedisConfiguration const& o
         if (words.size() > 1 && ::strcasecmp(words[0].c_str(), "bind") == 0) places.assign(words.begin() + 1, words.end());
     for (std::string& place : places)
         if (place.starts_with('-')) place.erase(0, 1);
-    bool const has_users = !own.value("user").empty() || !own.value("aclfile").empty();
-    bool const is_open = own.value("requirepass").empty() &&
-                         (!has_users || ask_redis_server(audited.server, own, "PING", audited.is_managed).starts_with("PONG"));
-    if (is_open && (own.value("protected-mode").empty() || own.is_on("protected-mode"))) places.clear();
+    std::string const lack = lack_of_redis_password(audited, own);
+    if (!lack.empty() && (own.value("protected-mode").empty() || own.is_on("protected-mode"))) places.clear();
     report.listens_on(places);
-    report.result.admits_anybody = is_open;
+    if (!lack.empty())
+        report.admits_without_password(lack, lack == missing_requirepass ? "Set requirepass in the server's configuration."
+                                                                         : "Give each user a password, or turn it off.");
 }
 
 // The values are those of resources/replication/redis/settings.cpp and own_log.cpp.

@@ -34,6 +34,8 @@ public:
     void need(MachineNeed wanted);
     // The addresses or host names in the server's own settings.
     void listens_on(std::vector<std::string> const& places);
+    // A rule or account that lets another machine in without a password.
+    void admits_without_password(std::string_view login, char const* remedy);
 
     DatabaseAudit result;
 };

@@ -25,11 +25,11 @@
     <file-share name="s4" protocol="smb" path="/srv/docs" options="create mask = 0640; guest ok = yes" depends="fs"/>
     <file-share name="s5" protocol="smb" path="/srv/../etc" depends="fs"/>
     <file-share name="s6" protocol="smb" path="/srv/docs" share="DOCS" depends="fs"/>
-    <file-share name="n1" protocol="nfs" path="/srv/n1" comment="x" export-id="7" depends="fs"/>
+    <file-share name="n1" protocol="nfs" path="/srv/n1" comment="x" export-id="7" clients="*" depends="fs"/>
     <file-share name="n2" protocol="nfs" path="/srv/n2" clients="10.0.0.1 10.0.0.0/999" depends="fs"/>
-    <file-share name="n3" protocol="nfs" path="/srv/n3" share="/" depends="fs"/>
-    <file-share name="n4" protocol="nfs" path="/srv/n4" server="kernel" grace="yes" depends="fs"/>
-    <file-share name="n5" protocol="nfs" path="/srv/n5" export-id="7" depends="fs"/>
-    <file-share name="n6" protocol="nfs" path="/srv/n6" options="FSAL { Name = VFS; }" depends="fs"/>
+    <file-share name="n3" protocol="nfs" path="/srv/n3" share="/" clients="*" depends="fs"/>
+    <file-share name="n4" protocol="nfs" path="/srv/n4" server="kernel" grace="yes" clients="*" depends="fs"/>
+    <file-share name="n5" protocol="nfs" path="/srv/n5" export-id="7" clients="*" depends="fs"/>
+    <file-share name="n6" protocol="nfs" path="/srv/n6" options="FSAL { Name = VFS; }" clients="*" depends="fs"/>
   </group>
 </cluster>
