@@ -14,9 +14,11 @@
 #include <unistd.h>
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <ctime>
 #include <deque>
 #include <map>
+#include <optional>
 
 namespace clusterd {
 namespace {
@@ -90,6 +92,9 @@ struct MailReplies {
     // The replies just before the invitation to send the text (354) are those to the recipients. An acceptance is empty.
     std::deque<std::string> to_recipients = {};
     bool text_invited = false;
+    int readiness_replies = 0;                                                  // Of the code 220. The second one accepts STARTTLS.
+    std::optional<std::chrono::steady_clock::time_point> handshake_began = {};  // It is unset once the server has replied again.
+    Duration handshake_limit = {};
 };
 
 std::size_t keep_reply(char* data, std::size_t size, std::size_t count, void* kept) {
@@ -97,12 +102,40 @@ std::size_t keep_reply(char* data, std::size_t size, std::size_t count, void* ke
     std::string_view const line(data, size * count);
     bool const refuses = line.starts_with('4') || line.starts_with('5');
     if (refuses) replies.last_refusal = one_line(std::string(line), 200);
+    replies.handshake_began.reset();
+    if (line.starts_with("220") && !line.starts_with("220-") && ++replies.readiness_replies == 2)
+        replies.handshake_began = std::chrono::steady_clock::now();
     if (line.starts_with("354")) replies.text_invited = true;
     if (!replies.text_invited && line.size() > 3 && line[3] != '-') {
         replies.to_recipients.push_back(refuses ? replies.last_refusal : "");
         replies.to_recipients.pop_front();
     }
     return line.size();
+}
+
+// Some firewalls let STARTTLS pass, and then drop the handshake.
+int end_stalled_handshake(void* kept, curl_off_t /*to_receive*/, curl_off_t /*received*/, curl_off_t /*to_send*/,
+                          curl_off_t /*sent*/) {
+    auto const& replies = *static_cast<MailReplies*>(kept);
+    return replies.handshake_began && std::chrono::steady_clock::now() - *replies.handshake_began > replies.handshake_limit ? 1 : 0;
+}
+
+bool is_on_loopback(MailSpec const& mail) {
+    return matches_any({"smtp://localhost*", "smtp://127.*", "smtp://\\[::1]*"}, mail.server);
+}
+
+bool has_optional_tls(MailSpec const& mail) {
+    return mail.user.empty() && mail.ca_file.empty() && mail.server.starts_with("smtp://") && !is_on_loopback(mail);
+}
+
+// As between mail servers, any certificate is accepted, because the alternative is clear text.
+void try_tls(CURL* easy, MailReplies& replies) {
+    curl().easy_setopt(easy, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_TRY));
+    curl().easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl().easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl().easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, end_stalled_handshake);
+    curl().easy_setopt(easy, CURLOPT_XFERINFODATA, &replies);
+    curl().easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
 }
 
 // A password is never sent in the clear.
@@ -120,8 +153,7 @@ Result<Done> set_mail_security(CURL* easy, MailSpec const& mail) {
 
 // This node's own mail server moves with a group, and `protect` has made sendmail reach it from the standby.
 bool is_served_by_the_owner(MailSpec const& mail) {
-    return mail.user.empty() && matches_any({"smtp://localhost*", "smtp://127.*", "smtp://\\[::1]*"}, mail.server) &&
-           ::access("/usr/sbin/sendmail.distrib", F_OK) == 0;
+    return mail.user.empty() && is_on_loopback(mail) && ::access("/usr/sbin/sendmail.distrib", F_OK) == 0;
 }
 
 std::string hand_to_sendmail(host::Alert const& alert, std::vector<std::string> command, std::string const& sender,
@@ -155,7 +187,16 @@ std::string submit_mail(host::Alert const& alert, std::vector<std::string> const
     curl().easy_setopt(easy.get(), CURLOPT_READDATA, &unsent);
     curl().easy_setopt(easy.get(), CURLOPT_HEADERFUNCTION, keep_reply);
     curl().easy_setopt(easy.get(), CURLOPT_HEADERDATA, &replies);
-    CURLcode const code = curl().easy_perform(easy.get());
+    if (has_optional_tls(alert.mail)) try_tls(easy.get(), replies);
+    auto const deadline = std::chrono::steady_clock::now() + alert.timeout;
+    CURLcode code = curl().easy_perform(easy.get());
+    if (code != CURLE_OK && has_optional_tls(alert.mail) && replies.handshake_began) {
+        auto const left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+        curl().easy_setopt(easy.get(), CURLOPT_TIMEOUT_MS, std::max<long>(left.count(), 1));
+        curl().easy_setopt(easy.get(), CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_NONE));
+        curl().easy_setopt(easy.get(), CURLOPT_NOPROGRESS, 1L);
+        code = curl().easy_perform(easy.get());
+    }
     if (code == CURLE_OK) return {};
     if (code == CURLE_COULDNT_CONNECT && is_served_by_the_owner(alert.mail))
         return hand_to_sendmail(alert, addresses, sender, text);
@@ -167,7 +208,7 @@ std::string submit_mail(host::Alert const& alert, std::vector<std::string> const
 
 host::Alerted send_mail(host::Alert const& alert) {
     auto const addresses = split_blanks(alert.mail.to);
-    MailReplies replies{.to_recipients = std::deque<std::string>(addresses.size())};
+    MailReplies replies{.to_recipients = std::deque<std::string>(addresses.size()), .handshake_limit = alert.timeout / 3};
     if (std::string error = submit_mail(alert, addresses, replies); !error.empty()) return {alert.ticket, std::move(error)};
     std::vector<std::string> refused, reasons;
     for (std::size_t i = 0; i < addresses.size(); ++i) {

@@ -68,3 +68,48 @@ def problems_by_mail(run):
     wait_for("the mail about its end", lambda: mails(base, "kind: problem-ended", "code: link-down"), limit=60, every=0.2)
     ended = mails(base, "kind: problem-ended", "code: link-down")
     run.expect({mail["X-RcptTo"] for mail in ended} == {"ops@example.com"}, str(ended[0]))
+
+
+OPEN_SERVERS = '''"""Mail servers without a login, whose STARTTLS works, is absent, fails or hangs. Arguments: ADDRESS FOLDER"""
+import asyncio, logging, signal, ssl, sys
+from aiosmtpd import controller, handlers, smtp
+logging.disable(logging.CRITICAL)
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain(sys.argv[2] + "/mail.pem", sys.argv[2] + "/mail.key")
+class Mailbox(handlers.Mailbox):
+    def prepare_message(self, session, envelope):
+        message = super().prepare_message(session, envelope)
+        message["X-Encrypted"] = str(session.ssl is not None)
+        return message
+class Hanging(smtp.SMTP):
+    async def smtp_STARTTLS(self, arg):
+        await self.push("220 Ready")
+        await asyncio.sleep(600)
+class HangingController(controller.Controller):
+    def factory(self):
+        return Hanging(self.handler, **self.SMTP_kwargs)
+for port, kind, context in ((2501, controller.Controller, tls), (2502, controller.Controller, None),
+                            (2503, controller.Controller, ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)), (2504, HangingController, tls)):
+    kind(Mailbox(sys.argv[2] + "/mailbox"), hostname=sys.argv[1], port=port, server_hostname="mail", ready_timeout=60,
+         tls_context=context).start()
+open(sys.argv[2] + "/ready", "w").close()
+signal.pause()
+'''
+OPEN_ALERTS = '  <alert command="/bin/true" severity="info"/>\n' + "".join(
+    f'  <alert mail="{name}@example.com" smtp="smtp://{HOST}:{port}"/>\n'
+    for port, name in enumerate(("works", "absent", "fails", "hangs"), 2501))
+
+
+@scenario(fresh=True, extra=OPEN_ALERTS, **config.PATIENT)
+def mail_tries_starttls(run):
+    """Mail without a login is encrypted if the server can do that, with any certificate, and otherwise arrives all the same."""
+    base = pathlib.Path(run.lab.base)
+    run_here(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=other", "-keyout", f"{base}/mail.key",
+              "-out", f"{base}/mail.pem"])
+    run.lab.reap_later(subprocess.Popen(run.client.command(["/usr/bin/python3", "-Bc", OPEN_SERVERS, HOST, str(base)]),
+                                        stdin=subprocess.DEVNULL, preexec_fn=dies_with_us, env=environment()))
+    wait_for("the mail servers", (base / "ready").exists, limit=60)
+    run.start_both()
+    run.alpha.ctl("alert", "test", check=True)
+    found = {mail["X-RcptTo"].split("@")[0]: mail["X-Encrypted"] for mail in mails(base, "kind: alert-test")}
+    run.expect(found == {"works": "True", "absent": "False", "fails": "False", "hangs": "False"}, str(found))
