@@ -60,6 +60,14 @@ bool is_published(editing::ElementText const& database, bool has_address) {
     return has_address || database.attribute("http-port") != nullptr || database.attribute("cluster-slots") != nullptr;
 }
 
+void locate_access(AccessPlace& place, editing::ElementText const& element) {
+    editing::AttributeText const* const written = element.attribute(place.attribute.name);
+    // An edit is not validated yet, so its element may have no attribute at all.
+    std::size_t const last = element.attributes.empty() ? element.closing : element.attributes.back().end;
+    place.begin = written != nullptr ? written->begin : last;
+    place.end = written != nullptr ? written->end : last;
+}
+
 // In the order of the text.
 std::vector<AccessPlace> access_places(std::string_view xml) {
     if (std::ranges::none_of(tags_with_access, [xml](std::string_view tag) { return xml.contains(tag); })) return {};
@@ -78,11 +86,7 @@ std::vector<AccessPlace> access_places(std::string_view xml) {
             AccessPlace place{{name, is_share ? "clients" : "reach", is_share ? "*" : reach_of_all}};
             place.is_private =
                 is_share || !is_published(element, read_at_an_address.contains(name) || has_address_for_database(group));
-            editing::AttributeText const* const written = element.attribute(place.attribute.name);
-            // An edit is not validated yet, so its element may have no attribute at all.
-            std::size_t const last = element.attributes.empty() ? element.closing : element.attributes.back().end;
-            place.begin = written != nullptr ? written->begin : last;
-            place.end = written != nullptr ? written->end : last;
+            locate_access(place, element);
             places.push_back(std::move(place));
         }
     }

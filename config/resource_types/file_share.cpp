@@ -64,15 +64,19 @@ bool share_depends_on_its_storage(GroupSpec const& group, ResourceSpec const& sh
     });
 }
 
+// A stored export may lack the attribute. The driver of an SMB share has it too, and would restart without it.
+void fill_in_clients(GroupSpec& group) {
+    for (ResourceSpec& share : group.resources)
+        if (share.type == "file-share" && !share.attributes.contains("clients")) share.attributes["clients"] = "*";
+}
+
 void validate_share_dependencies(Spec& spec, Validation& file) {
     for (GroupSpec& group : spec.groups) {
         for (ResourceSpec& share :
              group.resources)  // The kernel may serve it, and an NFS server that is thawed has no grace period.
             if (share.type == "file-share" && share.attributes.contains("protocol") && share.attributes.at("protocol") != "smb")
                 share.traits.may_freeze = false;
-        // A stored export may lack the attribute. The driver of an SMB share has it too, and would restart without it.
-        for (ResourceSpec& share : group.resources)
-            if (share.type == "file-share" && !share.attributes.contains("clients")) share.attributes["clients"] = "*";
+        fill_in_clients(group);
         bool const has_address = std::any_of(group.resources.begin(), group.resources.end(), [](ResourceSpec const& other) {
             return other.traits.floating_address || other.type == "ocf";
         });

@@ -121,7 +121,7 @@ def application_is_thawed_without_its_copying_job(run):
 
 class PairWithRedis(StoresPair):
     """Redis keeps its files on another disk than the stores."""
-    redis = RedisAdapter(append_only=())
+    redis = RedisAdapter('accept-loss="no" reach="all"', append_only=())
 
     def __init__(self, run):
         super().__init__(run, 10, self.redis.resource_xml() + stores_xml(10))
