@@ -120,6 +120,9 @@ Result<Done> ServerUnits::find_units(SystemdManager& systemd) {
 }
 
 Result<Done> ServerUnits::install_conditions(SystemdManager& systemd) {
+    // systemd finishes a reload that has outlasted our deadline, and would outlast it again.
+    auto const is_stale = [&systemd](std::string const& unit) { return systemd.has_newer_files(unit); };
+    reload_due_ = reload_due_ && (std::ranges::any_of(units_, is_stale) || is_stale(layouts::DebianCluster::parent_unit));
     for (std::string const& unit : units_) {
         auto const changed = install_on(systemd, unit);
         if (!changed) return changed.failure();
