@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view header_magic = "clusterd";
 constexpr std::string_view area_magic = "clusarea";
-constexpr std::uint32_t version = 1;
+constexpr std::uint32_t version = 1, encrypted_area_version = 2;
 constexpr char newer_elsewhere[] = "; install the same clusterd on both nodes";
 constexpr std::size_t header_checksum_at = disk_block - 32;
 constexpr std::size_t area_mac_at = area_header_bytes - 32;
@@ -22,6 +22,22 @@ constexpr std::uint64_t whole_blocks(std::uint64_t n) { return (n + disk_block -
 
 std::string name_of(AreaKind kind, NodeIndex node) {
     return std::string("a ") + (kind == AreaKind::decision ? "decision" : "configuration") + " area of node " + (node == NodeIndex::a ? "1" : "2");
+}
+
+using Nonce = std::array<std::uint8_t, crypto_secretbox_NONCEBYTES>;
+static_assert(area_encryption_bytes == crypto_secretbox_MACBYTES);
+
+std::string boxed(std::string_view text, Nonce const& nonce, Key const& key) {
+    std::string box(text.size() + crypto_secretbox_MACBYTES, '\0');
+    crypto_secretbox_easy(reinterpret_cast<unsigned char*>(box.data()), wire::data_of(text), text.size(), nonce.data(), key.bytes.data());
+    return box;
+}
+
+std::optional<std::string> unboxed(std::string_view box, Nonce const& nonce, Key const& key) {
+    if (box.size() < crypto_secretbox_MACBYTES) return std::nullopt;
+    std::string text(box.size() - crypto_secretbox_MACBYTES, '\0');
+    if (crypto_secretbox_open_easy(reinterpret_cast<unsigned char*>(text.data()), wire::data_of(box), box.size(), nonce.data(), key.bytes.data()) != 0) return std::nullopt;
+    return text;
 }
 
 }  // namespace
@@ -79,11 +95,19 @@ Result<DiskHeader> decode_disk_header(std::string_view block) {
 }
 
 std::string encode_area(AreaHeader header, std::string_view content, DiskBinding const& on, NodeIndex node, Key const& key) {
-    header.length = content.size();
-    header.checksum = wire::blake2b(content);
+    header.content_key = header.is_encrypted ? random_key() : Key{};  // It is used once, so it needs no nonce.
+    std::string const stored = header.is_encrypted ? boxed(content, {}, header.content_key) : std::string(content);
+    header.length = stored.size();
+    header.checksum = wire::blake2b(stored);
+    std::string out = area_sealed_again(header, on, node, key) + stored;
+    out.resize(whole_blocks(out.size()), '\0');
+    return out;
+}
+
+std::string area_sealed_again(AreaHeader const& header, DiskBinding const& on, NodeIndex node, Key const& key) {
     wire::Writer w;
     w.raw(area_magic);
-    w.u32(version);
+    w.u32(header.is_encrypted ? encrypted_area_version : version);
     w.enumeration(header.kind);
     w.enumeration(node);
     w.u8(header.area);
@@ -91,18 +115,15 @@ std::string encode_area(AreaHeader header, std::string_view content, DiskBinding
     w.bytes(header.config);
     w.u64(header.length);
     w.bytes(header.checksum);
+    if (header.is_encrypted) {
+        Nonce nonce{};
+        randombytes_buf(nonce.data(), nonce.size());
+        w.bytes(nonce);
+        w.raw(boxed({reinterpret_cast<char const*>(header.content_key.bytes.data()), sizeof(Key)}, nonce, subkey(key, Purpose::area_keys)));
+    }
     std::string out = w.take();
     out.resize(area_mac_at, '\0');
     Hash const mac = wire::mac_of("area", on, node, out, key);  // over the checksum, so over the content
-    out.append(reinterpret_cast<char const*>(mac.data()), mac.size());
-    out.append(content);
-    out.resize(whole_blocks(out.size()), '\0');
-    return out;
-}
-
-std::string area_sealed_again(std::string_view header, DiskBinding const& on, NodeIndex node, Key const& key) {
-    std::string out(header.substr(0, area_mac_at));
-    Hash const mac = wire::mac_of("area", on, node, out, key);
     return out.append(reinterpret_cast<char const*>(mac.data()), mac.size());
 }
 
@@ -114,10 +135,11 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
         return Error{"the data fails authentication (bad MAC): the data is damaged, was written with another key, or was copied from another place"};
     wire::Reader r(bytes.substr(0, area_mac_at));
     r.raw(area_magic.size());
-    if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format("the area", v, version));
-    else if (v != version)
-        r.fail("the format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
+    std::uint32_t const v = r.u32();
+    if (v > encrypted_area_version) return error_of(reasons::newer_format("the area", v, encrypted_area_version));
+    if (v < version) r.fail("the format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     AreaHeader h;
+    h.is_encrypted = v == encrypted_area_version;
     h.kind = r.enumeration(AreaKind::config);
     if (r.ok() && h.kind != AreaKind::decision && h.kind != AreaKind::config) r.fail("the area has the invalid kind 0");
     if (r.node() != node) r.fail("the area belongs to the other node");
@@ -127,6 +149,13 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
     h.config = r.bytes<32>();
     h.length = r.u64();
     h.checksum = r.bytes<32>();
+    if (h.is_encrypted) {
+        Nonce const nonce = r.bytes<crypto_secretbox_NONCEBYTES>();
+        std::string_view const box = r.raw(sizeof(Key) + crypto_secretbox_MACBYTES);
+        auto const opened = key ? unboxed(box, nonce, subkey(*key, Purpose::area_keys)) : std::string(sizeof(Key), '\0');
+        if (opened) std::copy(opened->begin(), opened->end(), h.content_key.bytes.begin());
+        else r.fail("the key of its content cannot be decrypted");
+    }
     if (area_size < area_header_bytes || h.length > area_size - area_header_bytes)
         r.fail(std::to_string(h.length) + " bytes do not fit in a quorum disk area of size " + std::to_string(area_size));
     if (!all_zero(r.raw(r.left()))) r.fail("the unused bytes aren't zero");
@@ -136,11 +165,13 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
 
 std::size_t area_read_bytes(AreaHeader const& header) { return whole_blocks(area_header_bytes + header.length); }
 
-Result<std::string_view> decode_area_content(std::string_view bytes, AreaHeader const& header) {
+Result<std::string> decode_area_content(std::string_view bytes, AreaHeader const& header) {
     if (bytes.size() < area_header_bytes || bytes.size() - area_header_bytes < header.length) return Error{"the area's content is truncated"};
     std::string_view const content = bytes.substr(area_header_bytes, header.length);
     if (wire::blake2b(content) != header.checksum) return Error{"the data in an area of the quorum disk is damaged (bad checksum)"};
-    return content;
+    if (!header.is_encrypted || header.content_key == Key{}) return std::string(content);
+    auto text = unboxed(content, {}, header.content_key);
+    return text ? Result<std::string>(std::move(*text)) : Error{"the data in an area of the quorum disk cannot be decrypted"};
 }
 
 Result<Uuid> uuid_from_text(std::string_view text) {

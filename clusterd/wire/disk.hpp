@@ -64,18 +64,22 @@ struct AreaHeader {
     Hash config{};        // a decision: the configuration it names; a configuration: its own name
     std::uint64_t length = 0;  // of the content
     Hash checksum{};           // of the content, filled in by encode_area
+    // Encrypted content has a key of its own, which the header holds encrypted. A new cluster key thus changes only the header.
+    bool is_encrypted = false;
+    Key content_key{};  // It is zero if the header was decoded without a key.
     bool operator==(AreaHeader const&) const = default;
 };
 inline constexpr std::size_t area_header_bytes = 256;
+inline constexpr std::size_t area_encryption_bytes = 16;  // Encryption makes the content so much longer.
 
-// Header and content, padded to whole blocks; the header's length and checksum come from the content.
+// Header and content, padded to whole blocks; the header's length and checksum come from the content. With `is_encrypted`, it is format 2.
 std::string encode_area(AreaHeader header, std::string_view content, DiskBinding const& on, NodeIndex node, Key const& key);
 // An area's first area_header_bytes, sealed with another key; nothing else of it changes.
-std::string area_sealed_again(std::string_view header, DiskBinding const& on, NodeIndex node, Key const& key);
+std::string area_sealed_again(AreaHeader const& header, DiskBinding const& on, NodeIndex node, Key const& key);
 // `bytes`: the area's first area_header_bytes at least. The length is checked against `area_size`.
 Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area_size, DiskBinding const& on, NodeIndex node, Key const* key);
-// `bytes`: at least header and content.
-Result<std::string_view> decode_area_content(std::string_view bytes, AreaHeader const& header);
+// `bytes`: at least header and content. Without its key, the content stays encrypted.
+Result<std::string> decode_area_content(std::string_view bytes, AreaHeader const& header);
 // How many bytes to read for it, in whole blocks.
 std::size_t area_read_bytes(AreaHeader const& header);
 

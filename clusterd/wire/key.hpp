@@ -32,7 +32,7 @@ struct KeyRing {
 };
 
 // No key is used for two things: each purpose has one derived from the cluster's.
-enum class Purpose : std::uint8_t { heartbeat = 1, sync = 2, quorum_disk = 3, name = 4, tunnel_a = 10, tunnel_b = 11 };
+enum class Purpose : std::uint8_t { heartbeat = 1, sync = 2, quorum_disk = 3, name = 4, tunnel_a = 10, tunnel_b = 11, area_keys = 12 };
 Key subkey(Key const& cluster_key, Purpose purpose);
 KeyRing subkeys(KeyRing const& ring, Purpose purpose);
 // What `open(Key const&)` makes of something sealed: with the key that seals, or else with the other one. Its error is of the first.

@@ -42,7 +42,7 @@ void read_area(std::string_view bytes, Key const* k) {
     auto const header = decode_area_header(bytes, area_size, here, NodeIndex::a, k);
     if (!header) return;
     if (area_read_bytes(*header) > area_size) std::abort();
-    if (auto const content = decode_area_content(bytes, *header); content && content->size() != header->length) std::abort();
+    if (auto const content = decode_area_content(bytes, *header); content && !header->is_encrypted && content->size() != header->length) std::abort();
 }
 
 }  // namespace

@@ -210,6 +210,10 @@ void QuorumDisk::use() {
     enqueue([](State& s) { s.session.use(); });
 }
 
+void QuorumDisk::encrypt() {
+    enqueue([](State& s) { s.session.encrypt(); });
+}
+
 void QuorumDisk::let_go() {
     thread_.let_go();
     for (auto const& event : std::exchange(state_->owed, {})) state_->options.on_event(event);
@@ -240,7 +244,12 @@ void QuorumDisk::cycle(std::uint64_t id, Slot const& mine) {
 
 void QuorumDisk::read(std::uint64_t id, ReadExtras extras) {
     state_->owed.push_back(event::DiskReadDone{.id = id, .ok = false, .error = replaced});
-    enqueue([id, extras](State& s) { s.report(s.read(id, extras)); });
+    enqueue([id, extras](State& s) {
+        auto done = s.read(id, extras);
+        bool const is_routine = extras.test_write && done.ok && done.error.empty() && !s.session.only_looks();
+        s.report(std::move(done));
+        if (is_routine) (void)s.session.replace_clear_text();  // After a failure, the next routine read tries again.
+    });
 }
 
 void QuorumDisk::test_write(std::function<void()> done) {

@@ -55,6 +55,8 @@ public:
     void store_decision(std::uint64_t id, DecisionPtr decision, std::uint8_t area);       // -> event::DiskDecisionStored
     void load_decisions(std::uint64_t id, DecisionId known = {});                                                // -> event::DiskDecisionsLoaded
 
+    void encrypt();  // see DiskSession
+
     // Writes the scratch record now. When `done` is called on the loop, health() has the result.
     void test_write(std::function<void()> done);
 

@@ -29,8 +29,9 @@ Result<Done> DiskSession::reseal(int part) {
     if (auto const got = file_->read(offset, block); !got) return about(got.error());
     std::string_view const head = block.view().substr(0, area_header_bytes);
     // Empty, or a torn one that no slot names: the next decision is written over it.
-    if (all_zero(head) || !opened_area(head, kind, settings_.self)) return Done{};
-    return write_and_prove(offset, area_sealed_again(head, header_.binding(), settings_.self, keys_.key) + std::string(block.view().substr(area_header_bytes)));
+    auto const opened = opened_area(head, kind, settings_.self);
+    if (!opened) return Done{};
+    return write_and_prove(offset, area_sealed_again(*opened, header_.binding(), settings_.self, keys_.key) + std::string(block.view().substr(area_header_bytes)));
 }
 
 }  // namespace clusterd

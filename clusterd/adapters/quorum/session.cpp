@@ -244,9 +244,9 @@ Result<std::optional<AreaHeader>> DiskSession::area_header(NodeIndex node, AreaK
 Result<std::string> DiskSession::area_content(NodeIndex node, AreaHeader const& header) {
     BlockBuffer bytes(area_read_bytes(header));
     if (auto const got = file_->read(offset_of(node, header.kind, header.area), bytes); !got) return about(got.error());
-    auto const content = decode_area_content(bytes.view(), header);
+    auto content = decode_area_content(bytes.view(), header);
     if (!content) return about("area " + std::to_string(header.area) + " of " + node_text(node) + ": " + content.error());
-    return std::string(*content);
+    return content;
 }
 
 // Read back at once: a write that the device took and lost must not count as a vote.
@@ -276,10 +276,13 @@ Result<Done> DiskSession::store_config(Config const& config, Slot const& own) {
     enum Worth { none, unread, perhaps_kept, only_copy };
     int free = 0;
     std::array<Worth, 2> worth{};
+    std::array<std::size_t, 2> plain_bytes{};
     for (std::uint8_t area = 0; area < 2; ++area) {
         auto const header = area_header(settings_.self, AreaKind::config, area);
         if (!header) worth[area] = unread;
         if (!header || !*header) continue;
+        encrypts_ |= (*header)->is_encrypted;
+        if (!(*header)->is_encrypted) plain_bytes[area] = area_read_bytes(**header);
         bool const named = kept && (*header)->config == *kept;
         bool const sound = (named || (*header)->config == config.hash) && area_content(settings_.self, **header);
         if (sound && (*header)->config == config.hash) {
@@ -289,7 +292,7 @@ Result<Done> DiskSession::store_config(Config const& config, Slot const& own) {
         if (named) worth[area] = !sound ? perhaps_kept : worth[0] == only_copy ? none : only_copy;
     }
     if (worth[1] < worth[0]) free = 1;
-    std::uint64_t const room = size_of(AreaKind::config) - area_header_bytes;
+    std::uint64_t const room = size_of(AreaKind::config) - area_header_bytes - (encrypts_ ? area_encryption_bytes : 0);
     if (config.xml.size() > room)
         return about("the configuration has " + std::to_string(config.xml.size()) + " bytes, but there is space for only " + std::to_string(room) +
                      ". Use a quorum disk of 64 MiB or more");
@@ -299,7 +302,10 @@ Result<Done> DiskSession::store_config(Config const& config, Slot const& own) {
     header.kind = AreaKind::config;
     header.area = area;
     header.config = config.hash;
-    auto const written = write_and_prove(offset_of(settings_.self, AreaKind::config, area), encode_area(header, config.xml, header_.binding(), settings_.self, keys_.key));
+    header.is_encrypted = encrypts_;
+    std::string bytes = encode_area(header, config.xml, header_.binding(), settings_.self, keys_.key);
+    if (encrypts_) bytes.resize(std::max(bytes.size(), plain_bytes[area]), '\0');
+    auto const written = write_and_prove(offset_of(settings_.self, AreaKind::config, area), bytes);
     if (written) config_there_[area] = config.hash;
     return written;
 }

@@ -15,6 +15,7 @@
 #include <array>
 #include <functional>
 #include <optional>
+#include <set>
 
 namespace clusterd {
 
@@ -82,6 +83,11 @@ public:
     // read: it may have lain there for years, unreadable by now, or written by a version before.
     Result<DecisionPtr> load_decisions(DecisionId known = {});
 
+    // The peer can read encrypted configurations, so no other is written any more. One that this node has on the disk says the same.
+    void encrypt() { encrypts_ = true; }
+    // After read_slots(): takes one step towards a disk on which this node has no configuration in clear text (clear_text.cpp).
+    Result<Done> replace_clear_text();
+
     // Another cluster key counts, or two of them: reseal.cpp.
     void use(KeyRing const& cluster_keys) { keys_ = subkeys(cluster_keys, Purpose::quorum_disk); }
     // Seals what this node has on the disk with the key that seals now: the same content, written once more. The peer's is the peer's to seal.
@@ -113,6 +119,9 @@ private:
     Result<std::optional<AreaHeader>> area_header(NodeIndex node, AreaKind kind, std::uint8_t area);
     Result<std::string> area_content(NodeIndex node, AreaHeader const& header);
     Result<Done> store_config(Config const& config, Slot const& own);
+    Result<std::set<Hash>> needed_configs(Slot const& own);
+    Result<Done> encrypt_config_area(AreaHeader const& plain, std::optional<AreaHeader> const& replaced, std::set<Hash> const& needed);
+    Result<bool> erase_config_area(std::uint8_t area, std::size_t from);  // False if it was empty from there on.
     Result<DecodedDecision> named_decision(NodeIndex node, Slot const& slot);
     Result<DecisionPtr> load_decisions_once(DecisionId known);
     Result<ConfigPtr> find_config(Hash const& hash, NodeIndex first);
@@ -137,6 +146,8 @@ private:
     Seen attempted_;  // of my own writes, whether they arrived or not
     std::array<std::optional<Hash>, 2> config_there_{};  // known to stand intact in my configuration areas of the disk `config_there_of_`
     StoreId config_there_of_ = 0;
+    bool encrypts_ = false;
+    StoreId without_clear_text_ = 0;  // The disk on which replace_clear_text() has finished.
 };
 
 }  // namespace clusterd

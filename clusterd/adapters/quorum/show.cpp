@@ -34,15 +34,14 @@ struct Looker {
         found = *head;
         BlockBuffer all(area_read_bytes(found));
         if (auto const got = disk.read(offset, all); !got) return Error{got.error()};
-        auto const content = decode_area_content(all.view(), found);
-        return content ? Result<std::string>(std::string(*content)) : Error{content.error()};
+        return decode_area_content(all.view(), found);
     }
 
     bool has_config(Hash const& hash) {
         AreaHeader found;
         for (auto const node : both_nodes)
             for (std::uint8_t n = 0; n < 2; ++n)
-                if (auto const xml = area(node, AreaKind::config, n, found); xml && hash_config(*xml) == hash) return true;
+                if (auto const xml = area(node, AreaKind::config, n, found); xml && (found.is_encrypted && !keys ? found.config : hash_config(*xml)) == hash) return true;
         return false;
     }
 

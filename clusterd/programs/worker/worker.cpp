@@ -182,7 +182,10 @@ void Worker::on_peer_connected() {
 void Worker::route_peer_messages() {
     using Line = PeerLine const&;
     peer_.on(PeerMessage::reads_seventh_format, [this](Line) { versions_.peer_reads(Release::v0_7); });
-    peer_.on(PeerMessage::has_one_behaviour, [this](Line) { versions_.peer_reads(Release::v0_8); });
+    peer_.on(PeerMessage::has_one_behaviour, [this](Line) {
+        versions_.peer_reads(Release::v0_8);
+        quorum_->encrypt();
+    });
     peer_.on(PeerMessage::lets_go, [this](Line) {
         versions_.peer_has_announced_all();
         queue_.dispatch(event::PeerLetsGo{});

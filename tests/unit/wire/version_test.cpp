@@ -67,10 +67,10 @@ TEST(NewerVersion, OfADisksHeaderAndAnArea) {
 
     DiskBinding const here{{1}, 1};
     std::string area = encode_area(AreaHeader{}, "content", here, NodeIndex::a, Key{}).substr(0, area_header_bytes - 32);
-    area[8] = 2;
+    area[8] = 3;
     append(area, wire::mac_of("area", here, NodeIndex::a, area, Key{}));
     Key const key;
-    EXPECT_THAT(decode_area_header(area, 1u << 20, here, NodeIndex::a, &key).error(), is_a_newer_format());
+    EXPECT_THAT(decode_area_header(area, 1u << 20, here, NodeIndex::a, &key).error(), HasSubstr("has format 3, but this version of clusterd reads only formats up to 2"));
 }
 
 }  // namespace

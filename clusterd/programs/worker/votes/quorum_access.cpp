@@ -41,7 +41,13 @@ void QuorumAccess::configure(KeyRing const& keys) {
         replacement->use_keys(keys, [](Result<Done> const&) {});  // The keys may have changed since it was opened.
     else
         replacement = open(place, keys, Purpose::use);
+    if (encrypts_) replacement->encrypt();
     if (auto const previous = std::exchange(disk_, std::move(replacement))) previous->let_go();
+}
+
+void QuorumAccess::encrypt() {
+    encrypts_ = true;
+    if (disk_) disk_->encrypt();
 }
 
 void QuorumAccess::use_keys(KeyRing const& keys, std::function<void(Result<Done>)> done) {

@@ -36,6 +36,8 @@ public:
     // Learns the cluster's identity from the decision, and saves what the core remembers about the disk.
     void after_step();
     void read(std::uint64_t id);
+    // The peer has shown that it can read encrypted configurations.
+    void encrypt();
     // Makes a test write if this node is joined and the disk seems to work. `done` is always called, possibly at once.
     void test_write(std::function<void()> done);
 
@@ -54,6 +56,7 @@ private:
     Uses uses_;
     Callbacks callbacks_;
     QuorumPlace place_;
+    bool encrypts_ = false;
     Duration permit_;  // When the disk was opened.
     std::unique_ptr<QuorumDisk> disk_;
     NextDisk next_;
