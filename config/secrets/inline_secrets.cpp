@@ -22,8 +22,8 @@ char const* safer_place(Attribute const& row) {
 std::optional<std::string> probable_secret_in(Attribute const& row, std::string const& value) {
     if (value.find(redaction_mark) != std::string::npos && row.name != "description")
         return "contains " + std::string(redaction_mark) +
-               ", a placeholder that hides secrets in reports and from read-only users; get the real text with 'sudo clusterctl "
-               "show config'";
+               ", which hides a secret from all users but root; 'clusterctl apply' keeps the active secret if the value is "
+               "otherwise unchanged";
     bool const arguments = row.kind == AttributeKind::command || row.kind == AttributeKind::environment || row.name == "value";
     if (!arguments && row.kind != AttributeKind::url && row.kind != AttributeKind::text) return std::nullopt;
     auto const spans = find_secrets(value, {arguments, row.name});

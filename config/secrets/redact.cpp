@@ -135,6 +135,13 @@ std::string with_json_escapes(std::string_view text) {
     return out;
 }
 
+std::string without_log_quote(std::string const& message) {
+    std::size_t end = std::string::npos;
+    for (std::string_view const words : {"has logged: ", "unit logged: ", "logging this error: "})
+        if (std::size_t const found = message.find(words); found != std::string::npos) end = std::min(end, found + words.size());
+    return end == std::string::npos ? message : message.substr(0, end) + "[only operators may read logs]";
+}
+
 bool is_free_text(std::string_view member, std::string_view value) {
     return value.find_first_of(" =/") != std::string_view::npos || member == "message" || member == "reason" ||
            member == "evidence" || member == "error" || member == "what";
@@ -232,7 +239,7 @@ std::string Redactor::formatted_text(std::string_view output) const {
     return without_spans(plain, std::move(spans));
 }
 
-std::string Redactor::json(std::string_view document) const {
+std::string Redactor::json(std::string_view document, bool hides_logs) const {
     std::string out;
     std::string_view member;
     std::size_t copied = 0;
@@ -244,7 +251,7 @@ std::string Redactor::json(std::string_view document) const {
         if (document.substr(close).starts_with("\":")) {
             member = escaped;
         } else if (is_free_text(member, escaped)) {
-            std::string const value = without_json_escapes(escaped), redacted = text(value);
+            std::string const value = without_json_escapes(escaped), redacted = text(hides_logs ? without_log_quote(value) : value);
             if (redacted != value) {
                 out.append(document.substr(copied, open + 1 - copied)).append(with_json_escapes(redacted));
                 copied = close;

@@ -1,8 +1,10 @@
-// Removes passwords and tokens from a configuration and from messages, for read-only users and for `clusterctl report`.
+// Removes passwords and tokens from a configuration and from messages, for all users but root, and for `clusterctl report`.
 //
 // A secret is recognised by what surrounds it, such as "--password x" or "postgres://u:x@h". Once a configuration has shown
 // what a secret is, it is also removed where a message repeats it alone.
 #pragma once
+
+#include "clusterd/core/model/result.hpp"
 
 #include <functional>
 #include <map>
@@ -27,7 +29,8 @@ public:
     // that an untrusted caller can influence and read back: it would let them guess a secret one character at a time.
     std::string formatted_text(std::string_view output) const;
     // For a JSON document, or one document per line. Names, states and times are left alone, even if a secret equals one.
-    std::string json(std::string_view document) const;
+    // With `hides_logs`, a message ends where it begins to quote a service's log.
+    std::string json(std::string_view document, bool hides_logs = false) const;
 
 private:
     std::string markup(std::string_view xml);
@@ -39,5 +42,9 @@ private:
     std::set<std::string, std::less<>> secrets_;
     std::map<std::string, bool, std::less<>> secret_attributes_;  // a cache: whether an attribute of this name holds a secret
 };
+
+// The edited text, in which each value that still is as the redaction of `active` has shown it gets its secret back.
+// It fails for any other value with the mark, whose secret is unknown.
+Result<std::string> with_secrets_of(std::string_view active, std::string_view edited);
 
 }  // namespace clusterd

@@ -84,7 +84,7 @@ MESSAGE_SEARCHES = {
         "peer_check.cpp": 1,
         "older_findings.cpp": 1, "diagnosis_groups.cpp": 1},
     "it looks for a secret, a path or a stored mark": {
-        "survey_vote.cpp": 1, "redact.cpp": 2, "apply_precautions.cpp": 1, "database_hand_back.cpp": 1},
+        "survey_vote.cpp": 1, "redact.cpp": 3, "apply_precautions.cpp": 1, "database_hand_back.cpp": 1},
     "it changes only what is printed": {
         "diagnosis/problems.cpp": 3, "group_volume.cpp": 1, "machine/plan.cpp": 1, "next_boot.cpp": 1,
         "job/starts/preflight.cpp": 1, "standby_verb.cpp": 1},

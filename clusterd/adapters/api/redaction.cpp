@@ -1,4 +1,4 @@
-// See redaction.hpp. This runs on the worker's loop, so a configuration is searched only once, when a read-only caller first asks.
+// See redaction.hpp. This runs on the worker's loop, so a configuration is searched only once, when such a caller first asks.
 #include "clusterd/adapters/api/redaction.hpp"
 
 namespace clusterd::api {
@@ -8,10 +8,10 @@ std::string Redaction::configuration(std::string const& xml) {
     return xml == active_ ? active_redacted_ : redactor_.configuration(xml);
 }
 
-std::string Redaction::json(std::string_view document) {
+std::string Redaction::json(std::string_view document, bool hides_logs) {
     learn_active_configuration();
     if (!revisions_learned_ && backend_.revisions_read()) learn_earlier_revisions();
-    return redactor_.json(document);
+    return redactor_.json(document, hides_logs);
 }
 
 void Redaction::learn_active_configuration() {

@@ -1,4 +1,4 @@
-// Keeps secrets that were written into the configuration from callers with read-only access.
+// Keeps secrets that were written into the configuration from all callers but root.
 #pragma once
 
 #include "clusterd/adapters/api/api.hpp"
@@ -14,7 +14,7 @@ public:
     Redaction& operator=(Redaction const&) = delete;
 
     std::string configuration(std::string const& xml);  // the active one or an earlier revision
-    std::string json(std::string_view document);
+    std::string json(std::string_view document, bool hides_logs);
 
 private:
     void learn_active_configuration();

@@ -114,7 +114,7 @@ std::optional<Answer> Routes::answer(Request const& r, Caller const& caller, Ins
         }
         if (caller.access < route.needs) return refuse(in_words(route, r.body), route.needs, caller, now);
         auto answer = (this->*route.handler)({r, std::string(*rest), caller, now, first, at_last});
-        if (answer && answer->json && caller.access == Access::look) answer->body = redaction_.json(answer->body);
+        if (answer && answer->json && caller.access != Access::all) answer->body = redaction_.json(answer->body, caller.access == Access::look);
         return answer;
     }
     if (!others.empty()) return wrong(405, "this path accepts only " + others);
@@ -135,7 +135,7 @@ std::optional<Answer> Routes::quorum_vote(Call const&) { return Answer{200, quor
 std::optional<Answer> Routes::force_preview(Call const&) { return Answer{200, backend_.force_preview(), false}; }
 
 std::string Routes::configuration_for(Caller const& caller, std::string xml) {
-    return caller.access == Access::look ? redaction_.configuration(xml) : std::move(xml);
+    return caller.access != Access::all ? redaction_.configuration(xml) : std::move(xml);
 }
 
 std::optional<Answer> Routes::config(Call const& call) {

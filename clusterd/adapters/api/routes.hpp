@@ -21,7 +21,7 @@
 //   GET    /v1/key                                    {key,changing,waits_for}: the key's name;   POST /v1/key/rotate: a new one
 //   POST   /v1/requests/DUTY/VERB[/NODE] {...}        {id}: asks a duty of the worker;   GET /v1/answers/ID?wait_ms=: its answer, once, or 202
 // What each takes (looking, operating, root) stands in the table of routes.cpp; a refused one is recorded.
-// For a caller with read-only access, secrets are removed from configurations and from every JSON response (redaction.hpp).
+// For every caller but root, secrets are removed from configurations and from every JSON response (redaction.hpp).
 // Errors are {error}, with {code} if the reason has one: 400 not understood, 403 not allowed, 404 unknown, 405 method, 409 refused, 413 too large, 503 too many.
 #pragma once
 

@@ -12,6 +12,7 @@ import config
 from console_client import Browser, LocalConsole, Server
 from runner import scenario
 from scenarios.console_server import event_messages, expect_status, write_assets
+from scenarios.kept_secrets import GROUP_WITH_SECRET, SECRET
 from tools import Skip, run as run_program, wait_for
 
 PAM_FILE = "debian/clusterd.pam" if os.path.exists("/etc/pam.d/common-auth") else "rpm/clusterd.pam"
@@ -184,9 +185,10 @@ def helper_admits(run, user, password):
     return run.alpha.run([*as_user("lab-service"), "/usr/bin/python3", "-c", ASK_HELPER, user, password]).stdout == "+"
 
 
-@scenario(fresh=True, **config.PATIENT)
+@scenario(fresh=True, extra=GROUP_WITH_SECRET, **config.PATIENT)
 def console_administrators(run):
-    """Only a user whom root has listed changes the configuration, and only with the password, which the helper itself verifies."""
+    """Only a user whom root has listed changes the configuration, and only with the password, which the helper itself verifies.
+    The console shows no secret, and a change keeps it."""
     prepare(run)
     listing = "/etc/clusterd/administrators"
     run.alpha.run(["sh", "-ec", f"mkdir -p /etc/clusterd; umask 077; echo $(id -u lab-administrator) lab-administrator >{listing}\n"
@@ -208,6 +210,8 @@ def console_administrators(run):
             started = ann.ask("/console/operations", change, proof).value
             done = stream.wait("operation", lambda each: each["id"] == started["id"] and each["state"] != "running")
         run.expect(done["state"] == "done" and run.alpha.status()["revision"] == revision + 1, f"the change: {done}")
+        run.expect(SECRET not in xml + operator.value("/console/v1/config").decode(), "the console shows the secret")
+        run.expect(SECRET in run.alpha.ctl("show", "config").stdout, "the change has lost the secret")
         run.expect("lab-administrator" in run.alpha.ctl("show", "config", "--history").stdout, "the history lacks the user")
         for user, password, admitted in (("lab-administrator", PASSWORD, True), ("lab-administrator", "wrong", False),
                                          ("lab-operator", PASSWORD, False)):

@@ -68,7 +68,7 @@ TEST_F(Report, RejectsAPathFromThePeer) {
     EXPECT_THAT(names(), Not(HasSubstr("..")));
 }
 
-TEST(ReadOnlyRole, SeesNoSecretOnAnyRoute) {
+TEST(LesserRoles, SeeNoSecretOnAnyRoute) {
     testing::FakeBackend backend;
     backend.xml = testing::shop_xml("srv --password swordfish");
     backend.kept = {{0, 0, "ann", "", "00", testing::shop_xml("srv --password old-swordfish-1 --token carpcarp")},
@@ -90,10 +90,23 @@ TEST(ReadOnlyRole, SeesNoSecretOnAnyRoute) {
         if (path.ends_with("{id}")) path.replace(path.size() - 4, 4, "0");
         api::Request const request = *api::parse_target(route.method, path);
         auto const body_for = [&](api::Access access) { return routes.answer(request, {"ann", access}, {}, true, true)->body; };
-        EXPECT_THAT(body_for(api::Access::look), AllOf(Not(HasSubstr("swordfish")), Not(HasSubstr("carpcarp")))) << path;
+        for (api::Access const access : {api::Access::look, api::Access::operate})
+            EXPECT_THAT(body_for(access), AllOf(Not(HasSubstr("swordfish")), Not(HasSubstr("carpcarp")))) << path;
         routes_with_secrets += body_for(api::Access::all).find("swordfish") != std::string::npos ? 1 : 0;
     }
     EXPECT_GE(routes_with_secrets, 9);
+}
+
+TEST(LesserRoles, OnlyAnOperatorSeesALineOfALog) {
+    testing::FakeBackend backend;
+    backend.shown.groups[0].resources[1].report.message = "it has exited (the unit logged: no row for ann); see journalctl";
+    backend.shown.warnings = {"web on alpha: it keeps logging this error: no row for ann.", "web: it has logged: no row for ann"};
+    api::CommandLog commands(10, 10, std::chrono::minutes(1));
+    api::Routes routes(backend, commands);
+    api::Request const request = *api::parse_target(api::Routes::all().front().method, "/v1/status");
+    auto const status_for = [&](api::Access access) { return routes.answer(request, {"bob", access}, {}, true, true)->body; };
+    EXPECT_THAT(status_for(api::Access::look), AllOf(HasSubstr("it has exited"), Not(HasSubstr("no row"))));
+    EXPECT_THAT(status_for(api::Access::operate), HasSubstr("no row for ann"));
 }
 
 }  // namespace

@@ -42,9 +42,7 @@ int check_console_input(Options const& options) {
     auto const status = parse_status(daemon.get("/v1/status"));
     if (!status) throw Stop{exit_failed, status.error()};
     std::string const active = daemon.get("/v1/config");
-    // A read-only user gets the active configuration without its secrets, so the proposed one is compared without them too.
     bool const redacted = active.find(redaction_mark) != std::string::npos;
-    if (redacted && checked.spec) xml = Redactor().configuration(xml);
     print_json({{"valid", checked.spec.has_value()},
                 {"problems", JsonValue::encoded(problems_json(checked.problems, edited_text_name))},
                 {"revision", status->origin.revision},

@@ -185,9 +185,7 @@ void OperationRun::roll_back() {
     json::value const status = parse_json(answer.body);
     if (member(status, "confirm_until").is_null()) return set_result("refused", "no configuration is waiting for a confirmation");
     std::int64_t const active = number_member(status, "revision");
-    Answer previous = cluster_.get(identity_, "/v1/config/revisions/" + std::to_string(active - 1));
-    if (!previous.ok()) return set_failure(previous);
-    run_tool({.kind = Call::Kind::apply, .body = std::move(previous.body), .revision = static_cast<std::uint64_t>(active)});
+    run_tool({.kind = Call::Kind::apply, .target = Call::kept_revision, .revision = static_cast<std::uint64_t>(active - 1)});
 }
 
 std::set<std::string> OperationRun::known_failovers() {

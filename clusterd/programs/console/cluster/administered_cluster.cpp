@@ -19,6 +19,7 @@ Answer refused_call(unsigned status, std::string_view code, std::string const& m
 std::string logged_form(Call const& call) {
     switch (call.kind) {
         case Call::Kind::apply:
+            if (call.target == Call::kept_revision) return fmt::format("restore revision {}", call.revision);
             return fmt::format("apply a configuration over revision {}", call.revision);
         case Call::Kind::confirm:
             return "confirm the configuration";

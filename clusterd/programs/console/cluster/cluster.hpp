@@ -37,7 +37,7 @@ struct Call {
         fleet_status,  // `target` is a URL from the fleet file.
         restart,
         drill,
-        apply,  // `body` is a configuration.
+        apply,  // `body` is a configuration, unless `target` is `kept_revision`.
         confirm,
         preflight,  // `body` is a configuration.
         command,    // `target` is a command of offered.hpp, and `body` is the confirmation that the user typed.
@@ -50,11 +50,13 @@ struct Call {
         logout,
     };
 
+    static constexpr char const* kept_revision = "revision";
+
     Kind kind = Kind::get;
     std::string target = {};
     std::string body = {};
     std::string reason = {};
-    std::uint64_t revision = 0;    // For apply: the revision that must be active.
+    std::uint64_t revision = 0;    // For apply: the revision that must be active, or the kept one to restore.
     std::uint64_t confirm_ms = 0;  // For apply: 0 means that there is no rollback.
     Audience* audience = nullptr;  // For a procedure.
     bool operator==(Call const&) const = default;

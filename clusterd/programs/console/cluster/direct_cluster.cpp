@@ -146,7 +146,7 @@ Answer DirectCluster::fleet_status(Identity const& identity, std::string const& 
 Answer DirectCluster::apply(Identity const& identity, Call const& call) const {
     std::vector<std::string> words{"apply", "--yes", "--revision=" + std::to_string(call.revision)};
     if (call.confirm_ms != 0) words.push_back("--confirm=" + std::to_string(call.confirm_ms) + "ms");
-    words.emplace_back("-");
+    if (call.target != Call::kept_revision) words.emplace_back("-");
     return run_clusterctl(identity, call, words, 1h);
 }
 

@@ -170,9 +170,7 @@ function Workbench({ edit, active }: { edit: Draft; active: Configuration }) {
       {overtaken && !change && <Overtaken edit={edit} active={active} />}
       <ErrorNotice error={opening.error || check.error} />
       <Editor text={edit.text} problems={check.data?.problems} shown={shown} onChange={setText} />
-      {check.data?.redacted && (
-        <Notice tone="info">Secrets in this text were replaced by REDACTED. Restore them before you apply it.</Notice>
-      )}
+      {check.data?.redacted && <Notice tone="info">REDACTED stands for a secret, which stays unless you change that value.</Notice>}
       {check.data && check.data.problems.length > 0 && <Problems problems={check.data.problems} onShow={setShown} />}
       {adding && <AddDialog text={edit.text} onClose={() => setAdding(false)} />}
       <ResourceForm text={edit.text} reviewable={reviewable} onReview={review} />
