@@ -18,9 +18,9 @@
 namespace clusterd {
 namespace {
 
-constexpr auto tags_with_access = std::to_array<std::string_view>({"postgres", "mariadb", "redis", "file-share"});
+constexpr auto tags_with_access = std::to_array<std::string_view>({"postgres", "mariadb", "redis", "file-share", "real-server"});
 
-// A database or an NFS export in a text.
+// A database, an NFS export or a real server in a text.
 struct AccessPlace {
     AccessAttribute attribute;
     bool is_private = false;  // The default does not admit every host.
@@ -68,6 +68,12 @@ void locate_access(AccessPlace& place, editing::ElementText const& element) {
     place.end = written != nullptr ? written->end : last;
 }
 
+void add_real_servers(editing::ElementText const& resource, std::vector<AccessPlace>& places) {
+    for (editing::ElementText const& server : resource.children)
+        if (server.tag == "real-server" && trimmed_value(server, "check") == "https")
+            locate_access(places.emplace_back(AccessPlace{{trimmed_value(resource, "name"), "tls-verify", "no"}, true}), server);
+}
+
 // In the order of the text.
 std::vector<AccessPlace> access_places(std::string_view xml) {
     if (std::ranges::none_of(tags_with_access, [xml](std::string_view tag) { return xml.contains(tag); })) return {};
@@ -79,6 +85,7 @@ std::vector<AccessPlace> access_places(std::string_view xml) {
     std::vector<AccessPlace> places;
     for (editing::ElementText const& group : root.children) {
         for (editing::ElementText const& element : group.children) {
+            add_real_servers(element, places);
             bool const is_share = element.tag == "file-share";
             if (!std::ranges::contains(tags_with_access, element.tag) || (is_share && trimmed_value(element, "protocol") != "nfs"))
                 continue;

@@ -1,7 +1,8 @@
 // Who may use a database or an NFS export whose element does not say so (docs/internals/protocol.md). Pure.
 //
 // Version 0.7.0 admits every host there, and so does every stored text. In a user's text, a database that nobody has published is
-// private, and an export must name its clients. Each `xml` is valid standard text.
+// private, and an export must name its clients. In the same way, a <real-server> must say whether its
+// certificate is verified. Each `xml` is valid standard text.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
@@ -15,7 +16,7 @@ namespace clusterd {
 
 struct AccessAttribute {
     std::string resource;
-    std::string name;  // reach or clients
+    std::string name;  // reach, clients or tls-verify
     std::string open;  // The value that admits every host.
 };
 

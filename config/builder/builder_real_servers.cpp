@@ -21,6 +21,10 @@ void validate_real_server_check(ElementValidation const& element, ServerEndpoint
                                                    "; remove the attribute, or set check=" + quoted(checks.front()));
     }
     if (check == "dns" && !given.written("dns-name")) element.error("check=\"dns\" needs the attribute 'dns-name'");
+    if (check == "https" && !given.written("tls-verify"))
+        element.file.problems().newer_rule(
+            given.line("check"), element.tag + R"(: check="https" needs the attribute 'tls-verify'; write "yes", with the )"
+                                               R"(certificate's name in 'host', or "no" to accept any certificate)");
     if (check == "command" && !given.written("command")) element.error("check=\"command\" needs the attribute 'command'");
     if (check != "none" && check != "command" && server.port == 0 && !given.written("check-port"))
         element.error("the check has no port to connect to; add the attribute 'check-port'");

@@ -114,7 +114,7 @@ ElementInfo real_server_element() {
          {.name = "status", .kind = status_range, .description = "http and https: the status that passes; by default 200-299"},
          {.name = "body", .kind = text, .description = "http and https: text that the response body must contain"},
          {.name = "host", .kind = dns_zone, .description = "http and https: the host name to send (virtual host)"},
-         {.name = "tls-verify", .kind = yes_no, .description = "https: whether the certificate must be valid; by default no"},
+         {.name = "tls-verify", .kind = yes_no, .description = "https: whether the certificate must be valid; it is required"},
          {.name = "dns-name", .kind = dns_zone, .description = "dns: the name to look up"},
          {.name = "record", .kind = choice, .description = "dns: the record type; by default A", .choices = {"A", "AAAA"}},
          {.name = "command", .kind = command, .description = "command: the program and its arguments; exit status 0 passes"},

@@ -65,6 +65,21 @@ TEST_F(DefaultAccess, AnExportNamesItsClients) {
     EXPECT_EQ(spec_of_text(nfs("clients='*'")), stored_spec(nfs()));
 }
 
+TEST_F(DefaultAccess, ARealServerSaysWhetherItsCertificateIsVerified) {
+    auto const balancer = [this](std::string const& more) {
+        return test::group(address_ + "<virtual-server name='lb' address='10.0.0.100' port='443'><real-server address='10.0.1.1' " +
+                           more + "/></virtual-server>");
+    };
+    std::string const older = balancer("check='https'");
+    EXPECT_THAT(test::told(parse_config(older, "f.xml")), testing::HasSubstr("needs the attribute 'tls-verify'"));
+    EXPECT_FALSE(parse_config(older, "f.xml").spec);
+    EXPECT_TRUE(parse_config(older, "f.xml", Standing::counts).spec);
+    EXPECT_EQ(spec_of_text(users_text(older)), spec_of_text(balancer("check='https' tls-verify='no'")));
+    EXPECT_EQ(undecided_access(stored_text(users_text(older), true)).size(), 1U);
+    for (char const* const decided : {"check='http'", "check='https' tls-verify='no'", "check='https' tls-verify='yes'"})
+        EXPECT_TRUE(undecided_access(balancer(decided)).empty()) << decided;
+}
+
 TEST_F(DefaultAccess, AStoredTextSaysThatADatabaseIsPrivate) {
     std::string const xml = test::cluster("<!-- <redis name='no'/> --><group name='g'>" + redis() +
                                           "</group><group name='h'><mariadb name='m' password-file='/p'\n></mariadb></group>");

@@ -67,10 +67,10 @@ TEST(VirtualServers, StayOnlineWhenOnlyRealServersChange) {
 }
 
 TEST(VirtualServers, TurnARealServersAttributesIntoACheck) {
-    Spec const spec =
-        routing_spec(balanced("<real-server address='fd00::1' port='80' check='https' check-port='8443' path='/up'/>"
-                              "<real-server address='fd00::2' port='80' check='http' host='shop.example'/>",
-                              "fwmark='7'"));
+    Spec const spec = routing_spec(
+        balanced("<real-server address='fd00::1' port='80' check='https' tls-verify='no' check-port='8443' path='/up'/>"
+                 "<real-server address='fd00::2' port='80' check='http' host='shop.example'/>",
+                 "fwmark='7'"));
     std::vector<std::string> urls;
     for (auto const& [server, attributes] : real_servers_of(spec.groups.at(0).resources.at(1)))
         urls.push_back(real_server_check(server, attributes).value_or(HealthSpec{}).attributes.at("url"));

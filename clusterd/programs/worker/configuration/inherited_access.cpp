@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 namespace clusterd {
 
 void InheritedAccess::follow(ConfigPtr const& config) {
@@ -15,9 +17,20 @@ void InheritedAccess::follow(ConfigPtr const& config) {
 }
 
 void InheritedAccess::warn(Status& status) const {
+    std::set<std::string> unverified;
     for (AccessAttribute const& each : undecided_) {
         GroupSpec const* const group = find_by_name(config_->spec, each.resource).group;
         bool const is_export = each.name == "clients";
+        if (each.name == "tls-verify") {
+            if (!unverified.insert(each.resource).second) continue;
+            status.warn(
+                {.cause = Cause::access_differs,
+                 .message = each.resource + ": Its checks accept any certificate, which was the default before version 0.8.0.",
+                 .next = R"(With 'clusterctl edit', replace each tls-verify = 'no' with tls-verify="yes" or tls-verify="no".)",
+                 .group = group != nullptr ? group->name : "",
+                 .resource = each.resource});
+            continue;
+        }
         status.warn(
             {.cause = Cause::access_differs,
              .message = fmt::format("{}: Every host can {}, which was the default before version 0.8.0.", each.resource,
