@@ -113,6 +113,20 @@ def test_agent_moves(pair, unit):
     assert arrivals(beta, relay, "handed-back") == plain
 
 
+@pytest.mark.pair(release="bare", on_alpha=POSTFIX.packages, available=POSTFIX.packages)
+def test_password_in_a_closed_directory(pair):
+    relay = pair.enter_context(Relay())
+    pair.alpha.sh(SITE + POSTFIX.script + """
+        install -d -m 700 closed; mv sasl_passwd* closed; chmod 644 closed/*
+        postconf smtp_sasl_password_maps=hash:/etc/postfix/closed/sasl_passwd; systemctl restart postfix""")
+    write_units(pair.alpha, shop="[Service]\nStateDirectory=shop\nExecStart=/bin/sleep infinity\n" + ENABLED)
+    pair.alpha.sh("systemctl enable --now shop")
+    protect(pair, "shop", "--yes", "--no-test")
+    pair.beta.sh("test -s /etc/postfix/closed/sasl_passwd; echo from-beta | sendmail ann@outside.test")
+    relay.await_text("from-beta")
+    assert as_nobody(pair.beta, "cat", "/etc/postfix/closed/sasl_passwd", check=False).returncode != 0
+
+
 @each_agent
 def test_agent_on_each_node(pair, unit):
     relay, plain = on_one_machine(pair, unit)
