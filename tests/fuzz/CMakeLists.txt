@@ -26,7 +26,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/platform/os/child_process clusterd/platform/os/run_child clusterd/platform/os/run_program clusterd/platform/os/selinux
       clusterd/platform/os/disk_signatures clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
-      clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
+      clusterd/adapters/quorum/clear_text clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
       clusterd/adapters/quorum/s3_error clusterd/adapters/quorum/etcd/messages clusterd/adapters/store/record clusterd/platform/net/dns_answer
       resources/replication/redis/info resources/replication/redis/replica_losses resources/replication/redis/records resources/replication/redis/file_formats
       resources/replication/redis/reply_reader resources/replication/redis/setting_lines clusterd/platform/databases/redis_configuration

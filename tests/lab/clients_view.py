@@ -6,7 +6,7 @@ import time
 from tools import LabError, wait_for
 
 CAUSES = {"service-unreachable", "standby-firewall", "http-status-changed", "certificate-expired", "certificate-expiring",
-          "answer-changed", "back-end-unreachable",
+          "answer-changed", "back-end-unreachable", "port-exposed",
           "client-route", "node-address-conflict", "link-address-missing", "link-flapping", "mtu-mismatch", "other"}
 
 

@@ -1,6 +1,8 @@
 // See echo.hpp.
 #include "clusterd/platform/net/echo.hpp"
 
+#include "clusterd/platform/net/internet_checksum.hpp"
+
 #include <net/if.h>  // before <linux/if.h>, which then leaves out what the two have in common
 
 #include <arpa/inet.h>
@@ -20,18 +22,6 @@ struct EchoMessage {
 };
 static_assert(sizeof(EchoMessage) == 24);
 
-std::uint16_t checksum(void const* data, std::size_t size) {
-    auto const* bytes = static_cast<unsigned char const*>(data);
-    std::uint32_t sum = 0;
-    for (std::size_t i = 0; i + 1 < size; i += 2) {
-        std::uint16_t word;
-        std::memcpy(&word, bytes + i, 2);
-        sum += word;
-    }
-    while ((sum >> 16) != 0) sum = (sum & 0xffff) + (sum >> 16);
-    return static_cast<std::uint16_t>(~sum);
-}
-
 }  // namespace
 
 std::string echo_request(int family, std::uint16_t sequence, EchoCookie const& cookie) {
@@ -39,7 +29,7 @@ std::string echo_request(int family, std::uint16_t sequence, EchoCookie const& c
     m.type = family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
     m.sequence = htons(sequence);
     m.cookie = cookie;
-    if (family == AF_INET) m.checksum = checksum(&m, sizeof m);
+    if (family == AF_INET) m.checksum = net::internet_checksum({reinterpret_cast<char const*>(&m), sizeof m});
     return {reinterpret_cast<char const*>(&m), sizeof m};
 }
 

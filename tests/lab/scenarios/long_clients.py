@@ -14,6 +14,7 @@ from scenarios.long_mariadb import start_without_writer
 patient_scenario = functools.partial(scenario, fresh=True, **config.PATIENT)
 WEB = f"{ADDRESS} 80/tcp"
 WELL = "reached open"
+EXPOSED = ("port-exposed", "but beta would admit them")
 ONLY_CLUSTER = "policy drop; ct state established,related accept; meta l4proto ipv6-icmp accept; th dport 7780 accept"
 RELOAD = "kill -HUP $(cat /run/lab/nginx/nginx.pid)"
 LONGER_THAN_DETECTION = 40
@@ -31,13 +32,13 @@ def firewall_of_the_owner(run):
     run.start_both()
     shown(run, {WEB: WELL, f"{ADDRESS6} 80/tcp": WELL})
     with firewall(run.alpha, ONLY_CLUSTER):
-        reported(run, *(("service-unreachable", f"{each} can't be reached from beta") for each in (ADDRESS, ADDRESS6)))
+        reported(run, EXPOSED, *(("service-unreachable", f"{each} can't be reached from beta") for each in (ADDRESS, ADDRESS6)))
         run.step(run.beta.ctl("status").stdout + run.beta.ctl("clients").stdout)
     with firewall(run.alpha, "ip protocol tcp tcp sport 80 drop", hook="output"):
-        reported(run, ("service-unreachable", "outgoing firewall rules of alpha"))
+        reported(run, EXPOSED, ("service-unreachable", "outgoing firewall rules of alpha"))
     reported(run, limit=20)
     shell(run.alpha, "iptables -A INPUT -i eth0 -p tcp --dport 80 -j REJECT")
-    reported(run, ("service-unreachable", "Allow TCP port 80 in the firewall of alpha"))
+    reported(run, EXPOSED, ("service-unreachable", "Check the firewall of alpha"))
     run.alpha.ctl("apply", "-", input=run.lab.xml.replace("<group ", '<group client-check="no" '), check=True)
     reported(run, limit=20)
     shell(run.alpha, "iptables -F INPUT")
@@ -74,7 +75,7 @@ def checks_on_localhost(run):
     for node in (run.alpha, run.beta):
         edit_nginx(node, "listen 80 ", "listen 127.0.0.1:9000; listen 9001; listen 80 ")
         edit_nginx(node, "if (-f", 'if ($remote_addr ~ "^10") { return 403; } if (-f')
-    with firewall(run.alpha, "tcp dport 9001 drop"):
+    with firewall(run.alpha, "tcp dport 9001 drop"), firewall(run.beta, "tcp dport 9001 drop"):
         run.start_both()
         shown(run, {WEB: WELL, f"{ADDRESS} 53/tcp": WELL, f"{ADDRESS} 53/udp": WELL,
                     f"{ADDRESS} 9000/tcp": "private untested", f"{ADDRESS} 9001/tcp": "private untested"})

@@ -1,6 +1,7 @@
 // The jobs of the feature standby. all_jobs.cpp gives them their names.
 #pragma once
 
+#include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 
 namespace clusterd {
@@ -24,6 +25,10 @@ void run_seal_victims_job(JobChannel& channel);
 
 // The job `trial`: reads one TrialTask and answers with a TrialResult. Its shared descriptor is the worker's inotify instance.
 void run_trial_job(JobChannel& channel);
+
+namespace firewalls {
+void offer_firewall_trials(procedures::Performer& performer);
+}  // namespace firewalls
 
 namespace clients {
 // The job `clients`: it performs the step that each received survey names, and returns the survey with the results.

@@ -66,6 +66,7 @@ void EvidenceChecks::run(View const& view, std::vector<Arrival> arrivals, bool f
             prove_data(check, view, group, arrival.node);
             examine_mounts(check, view, group);
         }
+    compare_firewalls(check, view);
     std::set<std::string> tried;
     for (Finding const& failure : known.failures) {
         if (failure.cause == Cause::trial_failed && tried.insert(failure.node).second)
@@ -78,6 +79,14 @@ void EvidenceChecks::run(View const& view, std::vector<Arrival> arrivals, bool f
     Done const at_once = std::move(check.done);
     checks_.pop_back();
     at_once(known);
+}
+
+void EvidenceChecks::compare_firewalls(Check& check, View const& view) {
+    std::set<std::string> owners;
+    for (Arrival const& arrival : check.arrivals)
+        for (std::string const& name : arrival.groups) owners.insert(view.owner_of(name));
+    for (std::string const& owner : owners)
+        if (!owner.empty() && post_.has_peer()) ask(check, owner, {"clients", "compare-firewalls"});
 }
 
 // A repeated trial changes the node's findings, which arrive before the answer.

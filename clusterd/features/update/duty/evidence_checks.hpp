@@ -30,6 +30,7 @@ private:
     };
     void ask(Check& check, std::string const& node, DutyRequest request);
     void prove_data(Check& check, View const& view, GroupSpec const* group, std::string const& target);
+    void compare_firewalls(Check& check, View const& view);
     void examine_mounts(Check& check, View const& view, GroupSpec const* group);
     void finish_checks();
 

@@ -21,7 +21,7 @@ bool keeps_state(GroupSpec const& group) {
                                [](ResourceSpec const& each) { return each.traits.holds_shared_data() || each.traits.replicated; });
 }
 
-bool has_application(GroupSpec const& group) {
+bool has_application_unit(GroupSpec const& group) {
     return std::ranges::any_of(group.resources, is_application_unit);
 }
 
@@ -38,7 +38,7 @@ std::vector<std::string> groups_with_state_on(View const& view, std::string cons
 std::vector<std::string> applications_with_state(Spec const& spec) {
     std::vector<std::string> names;
     for (GroupSpec const& group : spec.groups)
-        if (keeps_state(group) && has_application(group)) names.push_back(group.name);
+        if (keeps_state(group) && has_application_unit(group)) names.push_back(group.name);
     return names;
 }
 
@@ -103,7 +103,7 @@ Verdict provide_packages(Turn const& turn) {
     if (migration.groups.empty()) return skip_migration(turn);
     for (std::string const& name : turn.step.names)
         if (GroupSpec const* const group = find_group(turn.view.spec, name);
-            group != nullptr && !has_application(*group) && replicated_resource(*group) != nullptr)
+            group != nullptr && !has_application_unit(*group) && replicated_resource(*group) != nullptr)
             note_affected_groups(migration, name);
     return Next{};
 }
@@ -212,7 +212,8 @@ void plan_migrations(Operation& update, View const& view) {
     for (NodeStatus const& node : view.status.nodes) {
         std::vector<std::string> const groups = groups_with_state_on(view, node.name);
         std::vector<std::string> applications = groups;
-        std::erase_if(applications, [&view](std::string const& name) { return !has_application(*find_group(view.spec, name)); });
+        std::erase_if(applications,
+                      [&view](std::string const& name) { return !has_application_unit(*find_group(view.spec, name)); });
         if (applications.empty()) continue;
         std::string const& owner = node.name;
         std::string const& standby = view.other_than(owner);

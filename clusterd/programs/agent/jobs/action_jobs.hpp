@@ -9,6 +9,8 @@
 #include "clusterd/features/data/job/jobs.hpp"
 #include "clusterd/features/databases/job/jobs.hpp"
 #include "clusterd/features/protect/job/actions.hpp"
+#include "clusterd/features/standby/job/jobs.hpp"
+#include "clusterd/features/tunnel/job/jobs.hpp"
 
 namespace clusterd::procedures {
 
@@ -33,6 +35,8 @@ inline std::string perform_data_action(std::string const& line) {
     offer_container_actions(performer);
     offer_requirement_actions(performer);
     offer_answer_actions(performer);
+    firewalls::offer_firewall_trials(performer);
+    tunnel::offer_tunnel_inspection(performer);
     offer_unit_actions(performer);
     return performer.perform({unpack<PackedAction>(line)});
 }

@@ -68,6 +68,8 @@ public:
         owned_ = std::move(owned);
         plan_.reset();
         unhealthy_.clear();
+        firewalls_.forget();
+        exposures_ = {};
         changed_at_ = now();
         std::erase_if(summary_.ports, [this](PortSummary const& row) { return !had_peer_ || !owned_.contains(row.group); });
         suspicions_.drop_if([this](Finding const& finding) {
@@ -108,6 +110,7 @@ public:
         if (request.verb == "show") return reply(summary_json(summary_));
         if (request.verb == "accept") return reply(accept(request.body));
         if (request.verb == "own-step") return job_.perform(request.body, reply);
+        if (request.verb == "compare-firewalls") return compare_firewalls(reply);
         if (request.verb == "visit") return begin_visit(request.body, reply);
         if (request.verb == "count") return end_visit(request.body, reply);
         if (request.verb == "pages")
@@ -122,6 +125,7 @@ private:
     // A service that fails gets its possible cause, unless a finding about its condition has named one.
     std::vector<Finding> findings() const {
         std::vector<Finding> all = suspicions_.findings();
+        all.append_range(exposures_.findings());
         std::map<std::string, std::string> failing = unhealthy_;
         for (Finding const& each : all)
             if (each.cause == Cause::answer_changed || each.cause == Cause::http_status_changed)
@@ -144,6 +148,41 @@ private:
         for (Service const& service : services) {
             conditions_.judge(verdicts, service, is_healthy_here(status, {service.group, service.resource}), now());
             if (fails_its_check(status, service)) unhealthy_[service.resource] = service.group;
+        }
+    }
+
+    // A move, which wants a reply, may come right after the owner's first rule.
+    void compare_firewalls(DutyReply const& reply) {
+        if (config_ && !plan_) plan_ = plan_survey(config_->spec, context_.self, owned_);
+        bool const may_filter = owner_may_filter_ || (reply && plan_ && !plan_->survey.network.floating.empty());
+        bool const is_needed = plan_ && post_.has_peer() && (may_filter || knows_closed_ports(notes_));
+        if (is_needed && (!plan_->served.owners.empty() || !plan_->served.ports.empty()))
+            return firewalls_.compare(plan_->served, plan_->survey.network.floating, reply);
+        if (reply) reply(std::string("{}"));
+    }
+
+    void judge_firewalls() {
+        if (!plan_ || !stored_) return;
+        Verdicts verdicts{.plan = *plan_,
+                          .notes = notes_,
+                          .self = context_.self,
+                          .node = config_->spec.nodes[at(context_.self)].name,
+                          .peer = config_->spec.nodes[at(other(context_.self))].name,
+                          .firewalls = firewalls_.result()};
+        judge_exposures(verdicts);
+        exposures_.replace(verdicts.found, now());
+        post_.report(findings());
+        store_and_share();
+    }
+
+    // A socket unit's or a container's port belongs to another process, so only a health check shows it.
+    void add_checked_ports(std::vector<Port> const& ports) {
+        for (Port const& port : ports) {
+            firewalls::ServedPort const served{
+                port.group, port.resource, port.number, false, !port.address.contains(':'), port.address.contains(':')};
+            if (port.listening && !port.udp && port.claim != Claim::listener && !plan_->replicated.contains(port.resource) &&
+                !std::ranges::contains(plan_->served.ports, served))
+                plan_->served.ports.push_back(served);
         }
     }
 
@@ -194,7 +233,7 @@ private:
         bool const is_starting = !judge(*survey) && now() - changed_at_ < change_is_new_for;
         if (suspicions_.any_since(long_ago)) troubled_at_ = now();
         if (is_starting || inquirer_.is_learning() || conditions_.is_curious(now()) ||
-            suspicions_.any_since(now() - problem_is_new_for))
+            suspicions_.any_since(now() - problem_is_new_for) || exposures_.any_since(now() - problem_is_new_for))
             return end_round(short_pause);
         if (!unhealthy_.empty()) return end_round(unhealthy_pause);
         Duration const pause = now() - std::max(changed_at_, troubled_at_) < calm_after ? usual_pause : calm_pause;
@@ -203,6 +242,9 @@ private:
 
     // The peer needs nothing of the services themselves.
     void prepare_visit(Survey& survey) {
+        owner_may_filter_ = survey.owner_may_filter.value_or(false);
+        if (plan_) add_checked_ports(survey.ports);
+        compare_firewalls({});
         omit_finishing_groups(survey);
         inquirer_.withhold_refused_checks(survey.ports, now());
         looked_ = survey.inquiry.value_or(Inquiry{});
@@ -283,6 +325,7 @@ private:
         Verdicts verdicts{*plan_,        notes_,
                           context_.self, status.nodes[at(context_.self)].name,
                           peer.name,     peer.state == NodeState::up && !peer.paused && !peer.leaving};
+        verdicts.firewalls = firewalls_.result();
         judge_conditions(verdicts, status, inquiry.services);
         auto const is_ill = [&](Service const& service) { return !is_healthy_here(status, {service.group, service.resource}); };
         bool const all_are_up = std::ranges::none_of(inquiry.services, is_ill);
@@ -341,7 +384,8 @@ private:
     Result<std::string> accept(std::string const& request) {
         auto const group = parse_acceptance(request);
         if (!group) return group.failure();
-        Summary const done{.accepted = suspicions_.accept(*group, notes_)};
+        Summary done{.accepted = suspicions_.accept(*group, notes_)};
+        done.accepted.append_range(exposures_.accept(*group, notes_));
         post_.report(findings());
         store_and_share();
         return summary_json(done);
@@ -390,7 +434,9 @@ private:
     std::size_t rounds_ = 0, failures_ = 0;
     std::size_t omitted_ports_ = 0;  // In this round.
 
-    Suspicions suspicions_;
+    Suspicions suspicions_, exposures_;
+    FirewallWatch firewalls_{context_, post_, [this] { judge_firewalls(); }};
+    bool owner_may_filter_ = false;
     FlapCounter flaps_;
     std::vector<InterfaceDrops> interfaces_;
     Summary summary_;

@@ -62,6 +62,19 @@ std::string redirect_advice(std::string const& node) {
     return fmt::format("Find the rule with 'nft list ruleset' or 'iptables -t nat -S' on {}, and correct it.", node);
 }
 
+bool is_filtered(Port const& port) {
+    return !port.to_floating.arrived && port.to_floating.response != Response::open;
+}
+
+// A firewall that has always closed a port does so on purpose, unless it shuts every host out of the whole group.
+bool is_closed_on_purpose(Verdicts const& verdicts, Port const& port, std::vector<Port> const& all) {
+    auto const is_used = [&port](Port const& each) { return each.group == port.group && is_reached(each); };
+    auto const has_clients = [&port](auto const& each) { return each.port.group == port.group && !each.admitted.empty(); };
+    auto const is_limited = [&port](auto const& each) { return each.port.number == port.number && !each.refused.empty(); };
+    return is_filtered(port) && std::ranges::any_of(verdicts.firewalls.ports, is_limited) &&
+           (std::ranges::any_of(all, is_used) || std::ranges::any_of(verdicts.firewalls.ports, has_clients));
+}
+
 // The reason and the next step.
 std::pair<std::string, std::string> why_unreached(Verdicts const& verdicts, Port const& port) {
     std::string const& owner = verdicts.node;
@@ -72,11 +85,11 @@ std::pair<std::string, std::string> why_unreached(Verdicts const& verdicts, Port
         return {"the server listens only on " + port.listens_on, "Make the server listen on " + port.address + " too."};
     if (!port.listening && port.claim == Claim::listener)
         return {"the server does not listen on that port any more", fmt::format("Check the server's configuration on {}.", owner)};
-    if (!port.to_floating.arrived && port.to_floating.response != Response::open)
+    if (is_filtered(port))
         return {fmt::format("the packets do not get through the firewall of {}, or do not reach that node", owner),
-                fmt::format("Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld), and check the NAT rules and "
-                            "routes of both nodes.",
-                            port_name(port), owner)};
+                fmt::format("Check the firewall of {} (nftables, iptables, ufw or firewalld), and the NAT rules and routes of both "
+                            "nodes.",
+                            owner)};
     if (!port.failure.empty())
         return {port.failure,
                 fmt::format("Check the server's access rules, the firewall of {}, and the MTU of both nodes.", owner)};
@@ -92,7 +105,7 @@ bool judge_reach(Verdicts& verdicts, Port const& port, std::vector<Port> const& 
     bool const is_near = !port.standby_address.empty();
     bool const was_reached =
         verdicts.notes.ever(key_of(is_near ? "reached" : "reached by " + verdicts.peer, port), is_reached(port));
-    if (!was_reached && !(is_near && is_for_clients(port, all))) return false;
+    if (!was_reached && (!is_near || !is_for_clients(port, all) || is_closed_on_purpose(verdicts, port, all))) return false;
     std::string const key = key_of("unreachable", port);
     if (!verdicts.notes.is_open(key, !is_reached(port))) return is_reached(port);
     auto const [reason, next] = why_unreached(verdicts, port);
@@ -153,6 +166,8 @@ bool judge_standby_redirect(Verdicts& verdicts, Port const& port) {
 std::string judge_standby_firewall(Verdicts& verdicts, Port const& port) {
     if (port.to_standby.response == Response::not_sent || verdicts.plan.owner_only.contains(port.group)) return "untested";
     if (verdicts.plan.replicated.contains(port.resource) && port.to_standby.response == Response::reset) return "untested";
+    auto const is_exposed = [&port](auto const& each) { return each.port.number == port.number && !each.only_by_first.empty(); };
+    if (is_closed_by_standby(verdicts, port) && std::ranges::any_of(verdicts.firewalls.ports, is_exposed)) return "blocked";
     // If the owner admits the port only on the floating address, the standby's own address proves nothing.
     if (needs_control(port) && is_reached(port) && is_blocked(port.to_owner, port)) return "untested";
     bool const admitted_strangers =
@@ -161,13 +176,12 @@ std::string judge_standby_firewall(Verdicts& verdicts, Port const& port) {
     bool const blocked = blocks_peer || (admitted_strangers && is_blocked(port.as_stranger, port));
     std::string const key = fmt::format("closed on {}: {} {}", verdicts.peer, port.standby_address, port_name(port));
     if (verdicts.notes.is_open(key, blocked)) {
-        suspect(
-            verdicts, key, Cause::standby_firewall, port,
-            fmt::format("The firewall of {0} blocks {1}{2}, so the clients of {3} would be locked out after a takeover (tested "
-                        "from {4} to {5}).",
-                        verdicts.peer, port.to_standby.arrived && blocks_peer ? "the replies from " : "", port_name(port),
-                        port.group, blocks_peer ? port.owner_address : port.address, port.standby_address),
-            fmt::format("Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld).", port_name(port), verdicts.peer))
+        suspect(verdicts, key, Cause::standby_firewall, port,
+                fmt::format("The firewall of {0} blocks {1}{2}, so the clients of {3} would be locked out after a takeover (tested "
+                            "from {4} to {5}).",
+                            verdicts.peer, port.to_standby.arrived && blocks_peer ? "the replies from " : "", port_name(port),
+                            port.group, blocks_peer ? port.owner_address : port.address, port.standby_address),
+                fmt::format("Give both firewalls (nftables, iptables, ufw or firewalld) the same rules for {}.", port_name(port)))
             .finding.hinders = other(verdicts.self);
     }
     return blocked || judge_standby_redirect(verdicts, port) || judge_admissions(verdicts, port, false) ? "blocked" : "open";

@@ -1,5 +1,6 @@
 #include "clusterd/features/standby/duty/clients/survey_plan.hpp"
 
+#include "clusterd/features/standby/model/firewall_comparison.hpp"
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/resource_types/data.hpp"
@@ -14,6 +15,7 @@
 namespace clusterd::clients {
 namespace {
 
+using firewalls::port_of_type;
 using AddressList = std::vector<std::string>;
 
 AddressList floating_addresses_of(GroupSpec const& group, std::string const& node) {
@@ -31,13 +33,6 @@ bool may_repeat(HealthSpec const& check) {
     Attributes const given(check.attributes);
     if (check.type == "tcp") return !given.text("send").empty() && given.number("port", 0) != 3306;
     return check.type == "http" || check.type == "dns" || check.type == "nfs" || check.type == "smb" || check.type == "redis";
-}
-
-int port_of_type(ResourceSpec const& resource) {
-    Attributes const given(resource.attributes);
-    if (resource.type == "file-share") return given.text("protocol") == "smb" ? 445 : 2049;
-    if (resource.type == "print-queue") return 631;
-    return resource.traits.replicated ? given.number("port", 0) : 0;
 }
 
 void add_on_each(AddressList const& addresses, Port port, std::vector<Port>& ports) {
@@ -94,6 +89,7 @@ void plan_group(GroupSpec const& group, AddressList const& addresses, SurveyPlan
         Attributes const given(resource.attributes);
         Port port{.group = group.name, .resource = resource.name, .number = port_of_type(resource), .claim = Claim::resource_type};
         if (port.number != 0 && is_reached_at_group(resource)) add_on_each(addresses, port, survey.ports);
+        firewalls::add_resource(plan.served, group.name, resource);
         if (resource.traits.replicated) plan.replicated.insert(resource.name);
         if (descriptor_of(resource).is_server && survey.servers.size() < most_ports) {
             survey.servers.push_back({group.name, resource.name, given.text("unit"), addresses});

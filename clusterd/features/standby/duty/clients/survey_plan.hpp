@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/features/standby/model/messages/client_survey.hpp"
+#include "clusterd/features/standby/model/messages/firewall_trial.hpp"
 
 #include <set>
 
@@ -10,6 +11,7 @@ namespace clusterd::clients {
 
 struct SurveyPlan {
     Survey survey = {};
+    procedures::DescribeFirewall served = {};
     std::set<std::string> owner_only = {};  // The groups that cannot run on the peer.
     std::set<std::string> replicated = {};  // The resources whose port clusterd itself may close on the standby.
     bool tests_routes = false;

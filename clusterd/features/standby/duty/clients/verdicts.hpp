@@ -1,6 +1,7 @@
 // Judges the results of a round. docs/reference/standby-checks.md states the rules. Pure.
 #pragma once
 
+#include "clusterd/features/standby/duty/clients/firewall_watch.hpp"
 #include "clusterd/features/standby/duty/clients/survey_plan.hpp"
 #include "clusterd/features/standby/duty/clients/suspicions.hpp"
 
@@ -15,6 +16,7 @@ struct Verdicts {
     std::string node = {}, peer = {};
     bool peer_is_standby = true;  // It is up, and neither paused nor being stopped.
     std::vector<Suspicion> found = {};
+    FirewallComparison firewalls = {};
 };
 
 // The standby's ARP or neighbour probes for this address go unanswered, so the tests of its ports say nothing about firewalls.
@@ -25,6 +27,12 @@ std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const
 void add_remembered_ports(Survey& survey, Notes const& notes);
 // Whether a probe did not pass the standby's firewall, so that the next round should compare it with the owner's.
 bool needs_control(Port const& port);
+
+void judge_exposures(Verdicts& verdicts);
+// Whether a node has limited a port, so that the firewalls must be compared even if the owner has none.
+bool knows_closed_ports(Notes const& notes);
+// Whether the standby's limit of this port is the intended one.
+bool is_closed_by_standby(Verdicts const& verdicts, Port const& port);
 
 // `answered` has the last answer to each question that the service is still asked.
 void judge_answers(Verdicts& verdicts, Service const& service, std::vector<Question> const& answered);

@@ -7,6 +7,7 @@
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/net/half_open.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "config/text/private_address.hpp"
 
 #include <netdb.h>
 #include <algorithm>

@@ -5,6 +5,7 @@
 #include "clusterd/features/standby/job/clients/remote_clients.hpp"
 #include "clusterd/features/standby/job/clients/requests.hpp"
 #include "clusterd/features/standby/job/clients/served_ports.hpp"
+#include "clusterd/features/standby/job/firewall/site_rules.hpp"
 #include "clusterd/features/standby/job/jobs.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
@@ -155,6 +156,7 @@ void look_as_owner(Survey& survey, PortProber& prober) {
     examine_network(survey.network, own);
     examine_remote_clients(survey.network, own);
     complete_ports(survey);
+    survey.owner_may_filter = !survey.network.floating.empty() && firewalls::may_have_site_rules();
     std::erase_if(survey.ports, [&own](Port const& port) { return !port.address.empty() && !own.find(port.address); });
     Instant const end = boot_now() + time_for_requests;
     for (Port& port : survey.ports)

@@ -214,12 +214,4 @@ bool may_be_back_end(IpAddress const& address) {
     return first != 0 && first != 127 && first < 224 && (first != 169 || address.bytes[1] != 254);
 }
 
-bool is_private_address(IpAddress const& address) {
-    unsigned const first = address.bytes[0];
-    unsigned const second = address.bytes[1];
-    if (address.v6) return first == 0xfd;
-    return first == 10 || (first == 172 && second / 16 == 1) || (first == 192 && second == 168) ||
-           (first == 100 && second / 64 == 1);
-}
-
 }  // namespace clusterd::clients

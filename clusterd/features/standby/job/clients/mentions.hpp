@@ -14,6 +14,5 @@ bool is_host_name(std::string_view text);
 
 // False for loopback and link-local addresses, and for the other addresses of clouds' metadata services.
 bool may_be_back_end(IpAddress const& address);
-bool is_private_address(IpAddress const& address);
 
 }  // namespace clusterd::clients

@@ -2,6 +2,7 @@
 #include "clusterd/features/standby/job/clients/port_prober.hpp"
 
 #include "clusterd/platform/net/connection.hpp"
+#include "clusterd/platform/net/internet_checksum.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <linux/filter.h>
@@ -81,13 +82,9 @@ tcphdr syn_of(PortProber::Order const& order, ProbeEndpoint const& from, ProbeEn
         syn.th_flags = TH_SYN | TH_ACK;
     }
     syn.th_win = htons(64240);
-    std::uint32_t sum = IPPROTO_TCP + sizeof syn;
-    for (auto const part :
-         {from.address_bytes(), to.address_bytes(), std::string_view(reinterpret_cast<char const*>(&syn), sizeof syn)})
-        for (std::size_t i = 0; i < part.size(); ++i)
-            sum += std::uint32_t{static_cast<std::uint8_t>(part[i])} << (i % 2 == 0 ? 8U : 0U);
-    while (sum > 0xffff) sum = (sum & 0xffffU) + (sum >> 16U);
-    syn.th_sum = htons(static_cast<std::uint16_t>(~sum));
+    std::string const protocol_and_length{0, IPPROTO_TCP, 0, sizeof syn};
+    syn.th_sum = net::internet_checksum(std::string(from.address_bytes()).append(to.address_bytes()) + protocol_and_length +
+                                        std::string(reinterpret_cast<char const*>(&syn), sizeof syn));
     return syn;
 }
 

@@ -3,6 +3,7 @@
 #include "clusterd/features/standby/job/clients/kernel_tables.hpp"
 #include "clusterd/features/standby/job/clients/mentions.hpp"
 #include "config/text/interfaces.hpp"
+#include "config/text/private_address.hpp"
 
 #include <algorithm>
 #include <cerrno>

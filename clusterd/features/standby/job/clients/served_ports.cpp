@@ -7,6 +7,7 @@
 #include "clusterd/features/standby/job/clients/service_reading.hpp"
 #include "clusterd/platform/machine/service/processes.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "config/text/private_address.hpp"
 
 #include <glob.h>
 #include <sys/stat.h>
@@ -93,6 +94,25 @@ void add_contacts(Service& service, Cgroups const& cgroups, std::vector<net::Soc
 }
 
 }  // namespace
+
+// A server opens UDP ports in the ephemeral range for its own requests.
+std::vector<procedures::ServedPort> public_ports_of(std::vector<procedures::PortOwner> const& owners) {
+    std::map<std::uint64_t, procedures::PortOwner const*> by_cgroup;
+    for (procedures::PortOwner const& owner : owners)
+        for (auto const& [inode, path] : cgroups_of({owner.group, owner.resource, owner.unit})) by_cgroup[inode] = &owner;
+    std::vector<procedures::ServedPort> ports;
+    for (bool const udp : {false, true}) {
+        for (net::SocketEntry const& socket : net::listening_sockets(udp)) {
+            IpAddress const& address = socket.address;
+            bool const is_local = address.v6 ? format_address(address) == "::1" : address.bytes[0] == 127;
+            auto const owner = by_cgroup.find(socket.cgroup);
+            if (owner == by_cgroup.end() || is_local || (udp && socket.port >= first_ephemeral_port)) continue;
+            bool const takes_v4 = !address.v6 || (socket.has_wildcard_address() && !socket.v6_only);
+            ports.push_back({owner->second->group, owner->second->resource, socket.port, udp, takes_v4, address.v6});
+        }
+    }
+    return ports;
+}
 
 void complete_ports(Survey& survey) {
     if (survey.ports.empty() && survey.servers.empty()) return;

@@ -56,7 +56,8 @@ BOOST_DESCRIBE_STRUCT(Approach, (), (lookup, address, connection, request))
 BOOST_DESCRIBE_STRUCT(BackEnd, (), (resource, mention, is_used, owner, standby))
 BOOST_DESCRIBE_STRUCT(Inquiry, (), (services, questions, back_ends))
 BOOST_DESCRIBE_STRUCT(Survey, (),
-                      (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes, inquiry))
+                      (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes, inquiry,
+                       owner_may_filter))
 BOOST_DESCRIBE_STRUCT(PortSummary, (),
                       (group, resource, address, port, protocol, owner, from_standby, standby_firewall, http_status, question))
 BOOST_DESCRIBE_STRUCT(Summary, (), (ports, accepted))

@@ -165,6 +165,7 @@ struct Survey {
     std::string notes_file = {};  // The step clears it if the file cannot be written.
     std::vector<Note> notes = {};
     std::optional<Inquiry> inquiry = {};
+    std::optional<bool> owner_may_filter = {};  // The step `look` has found a firewall table besides the cluster's.
 };
 
 std::string survey_json(Survey const& survey);
