@@ -23,7 +23,7 @@ def new_pair(lab, server, empty):
     """The pair is prepared, but clusterd does not run yet."""
     adapters = {"postgres": lambda: PostgresAdapter(initialized=() if empty else ("alpha",)), "mariadb": MariadbAdapter,
                 "redis": lambda: RedisAdapter('accept-loss="auto"')}
-    pair = Pair(types.SimpleNamespace(lab=lab, step=print), adapters[server]())
+    pair = Pair(types.SimpleNamespace(lab=lab, step=print, declares_private_links=not empty), adapters[server]())
     pair.prepare()
     return pair
 

@@ -19,6 +19,11 @@ def quorum_of(disk):
     return {"none": None, "witness": WITNESS}.get(disk, "/run/quorum")
 
 
+def with_private_links(xml):
+    """Without WireGuard, nothing replicates on other links."""
+    return xml.replace("<link address=", '<link private="yes" address=')
+
+
 def mac(host):
     return f"02:77:00:00:00:{host:02x}"
 

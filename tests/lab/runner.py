@@ -78,6 +78,7 @@ class Run:
         self.minutes = minutes  # how long a scenario of load shall last; None: its own short time
         self.permit_ms = permit_ms
         self.older = older      # where an older build's programs are
+        self.declares_private_links = not (of and of.older)  # below a replicated resource
         self.lab, self.scenario, self.client = lab, of, lab.client
         self.alpha, self.beta = lab["alpha"], lab["beta"]
         self.wrong, self.numbers, self.notes = [], {}, {}

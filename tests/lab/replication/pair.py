@@ -62,7 +62,8 @@ class Pair:
         self._refusing_since = None
 
     def prepare(self):
-        self.lab.write_config(self.adapter.cluster_xml(config.quorum_of(self.lab.disk_kind)))
+        xml = self.adapter.cluster_xml(config.quorum_of(self.lab.disk_kind))
+        self.lab.write_config(config.with_private_links(xml) if self.run.declares_private_links else xml)
         self.lab.prepare_cluster()
         for node in self.nodes:
             node.data_disk = DataDisk(node, self.adapter.disk_mib, self.adapter.boot_commands(node))

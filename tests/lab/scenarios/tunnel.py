@@ -19,6 +19,7 @@ MARIADB, POSTGRES, REDIS = 3306, 5432, 6379
 
 def provide_wireguard(run):
     """Strict filtering of the reverse path is Red Hat's default."""
+    run.declares_private_links = False
     commands = ["echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter", START_WIREGUARD]
     for node in (run.alpha, run.beta):
         node.boot_commands += commands
@@ -27,7 +28,8 @@ def provide_wireguard(run):
 
 def tap_of(run):
     with in_network_of(run.lab.hub[0]):
-        return WireTap([f"{net}.{host}" for net in (config.SERVICE_NET, config.HEARTBEAT_NET) for host in (1, 2)])
+        return WireTap([f"{net}.{host}" for net in (config.SERVICE_NET, config.HEARTBEAT_NET) for host in (1, 2, 31, 32)]
+                       + [f"{config.SERVICE_NET6}:{host}" for host in (1, 2)])
 
 
 def await_path(pair, tap, network):
@@ -44,8 +46,8 @@ def findings_of(node, code):
     return [each["message"] for each in Pair.status(node)["diagnosis"]["findings"] if each["code"] == code]
 
 
-def await_finding(pair, node, words):
-    pair.wait(f"the finding '{words}'", lambda: any(words in each for each in findings_of(node, "tunnel-failing")))
+def await_finding(pair, node, words, code="tunnel-failing"):
+    pair.wait(f"the finding '{words}'", lambda: any(words in each for each in findings_of(node, code)))
 
 
 def plant_secret(pair):
@@ -138,6 +140,38 @@ def tunnel_uses_any_link(run):
         await_path(pair, tap, config.HEARTBEAT_NET)
         for node in pair.nodes:
             pair.wait("the address to be returned", lambda: not any("." in each for each in node.addresses("clusterd0")))
+
+
+@scenario(daemons=False, fresh=True)
+def tunnel_is_awaited(run):
+    """Without WireGuard, a new database serves alone, and sends nothing until its link is declared private."""
+    run.declares_private_links = False
+    with tap_of(run) as tap, Pair(run, RedisAdapter(), start=False) as pair:
+        for node in pair.nodes:
+            node.start(wait=False)
+        pair.start_writer()
+        await_finding(pair, run.beta, "db cannot replicate, because beta has no encrypted tunnel: its kernel has no WireGuard")
+        pair.wait_for_write()
+        run.expect(REDIS not in tap.clear, "the replica has connected in clear text")
+        declare_private(pair)
+        pair.settle()
+        pair.wait("the finding to end", lambda: not findings_of(run.beta, "tunnel-failing") + findings_of(run.beta, "clear-text"))
+
+
+@scenario(daemons=False, fresh=True, older=True)
+def clear_text_after_an_upgrade(run):
+    """A pair of the last release without WireGuard keeps replicating, with a warning until its link is declared private."""
+    for node in (run.alpha, run.beta):
+        node.install(run.older)
+    with Pair(run, RedisAdapter()) as pair:
+        for node in pair.nodes:
+            node.install(run.lab.bin_dir)
+            node.reload()
+            pair.settle()
+        await_finding(pair, run.alpha, "db replicates in clear text, because alpha", "clear-text")
+        pair.wait_for_write(confirmed=True)
+        declare_private(pair)
+        pair.wait("the finding to end", lambda: not findings_of(run.alpha, "clear-text"))
 
 
 @scenario(daemons=False, fresh=True, older=True)

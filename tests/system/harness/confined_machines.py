@@ -12,6 +12,7 @@ IDS = 65536
 class UnprivilegedContainer(Machine):
     """As on Proxmox, it has a user namespace with 65536 IDs. It needs a bare release, and cannot use the pair's disks."""
     namespaces = (*Machine.namespaces, "-U")
+    has_wireguard = False
 
     def first_process(self):
         return [f"--private-users={(100 + self.number) * IDS}:{IDS}", "--private-users-ownership=map",

@@ -54,6 +54,8 @@ class KernelMachine(Machine):
             raise LabError("A machine with its own kernel needs a bare release.")
         self.emulator = (UserModeLinux if self.pair.options.machines == "uml" else Qemu)(self)
         self.usual_warnings += self.emulator.usual_warnings
+        self.has_wireguard = self.pair.options.machines != "uml"
+        self.usual_warnings += ("clear-text",) * (not self.has_wireguard)  # An older release cannot declare a link private.
         super().make_disk(packages, is_different)
         self.devices["/usr/lib/modules"] = self.emulator.modules
         self.shared = pathlib.Path(self.directory, "shared")

@@ -19,6 +19,7 @@ from harness.isolation import cgroup_mounts, remove_cgroups
 from harness.network import BRIDGE, ROUTER, ip
 from harness.page_cache import open_disk_filesystems, shut_down
 from harness.roots import inside
+from harness.wireguard import start_wireguard
 from spent import spending
 from tools import LabError, alive, cgroup2_mount, children, dies_with_us, end_process, environment, identity, run, wait_for
 
@@ -45,6 +46,7 @@ class Machine(Commands):
     namespaces = ("-m", "-u", "-i", "-n", "-p", "-C")  # as nsenter names them
     timing = os.environ.get("CLUSTERD_SETUP_TIMING", "3s")  # keeps the pair stable on a busy machine; the benchmarks set "default"
     usual_warnings = ("quorum-slow", "cpu-starved")  # the machine of the test causes these, so they count as "all well"
+    has_wireguard, wireguard = True, None
 
     def __init__(self, pair, name, number, system):
         self.pair, self.name, self.number, self.system = pair, name, number, system
@@ -148,6 +150,8 @@ class Machine(Commands):
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.enter_cgroups, start_new_session=True,
                 env=environment({"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network", "SYSTEMD_NSPAWN_LOCK": "0"}))
         self.init = identity(wait_for(f"{self.name}'s first process", self._find_init))
+        if self.has_wireguard and self.pair.options.wireguard and self.name in self.pair.nodes:
+            self.wireguard = start_wireguard(self.init[0])
         ip(*(f"link set {port} master {switch} up" for port, switch in zip(self.ports(), self.switches)))
 
     def await_boot(self):
@@ -229,6 +233,9 @@ class Machine(Commands):
         def is_gone():
             return remove_cgroups(f"{self.pair.run_name}/{self.name}") and (not self.nspawn or self.nspawn.poll() is not None) and not self.on()
         end_process(self.init)
+        if self.wireguard:
+            self.wireguard.kill()
+            self.wireguard.wait()
         wait_for(f"{self.name}'s cgroups to be empty", is_gone, limit=60)
 
     # ---- in it

@@ -7,9 +7,11 @@ import pathlib
 import shutil
 
 import spent
+from config import with_private_links
 from harness import TOP, isolation, votes
 from harness.bare_root import RELEASES, own_release
 from harness.confined_machines import SelinuxMachine, UnprivilegedContainer
+from harness.direct_cable import direct_address
 from harness.incidents import Incidents
 from harness.kernel_machine import KernelMachine
 from harness.machine import Loop, Machine
@@ -46,6 +48,7 @@ class Options:
     available: tuple = ()  # Further packages that apt can install.
     alike: bool = False  # Otherwise a bare beta differs from alpha; see roots.make_different.
     fanotify: bool = True
+    wireguard: bool = True  # Containers get wireguard-go in place of the module.
     short_timers: bool = False  # The worker's background checks run four times as often.
     disk_size: str = "8G"
     shared_disks: int = 1  # How many there are with the storage "shared-disk".
@@ -238,11 +241,18 @@ class Pair(contextlib.ExitStack):
         # Some scenarios begin with a release that has no `--service none`.
         if not {"--service", "--protect", "--database"} & set(arguments) and "--no-protect" in self.alpha.sh("clusterctl setup -h"):
             arguments += ("--service", "none")
+        if self._needs_private_links():
+            ends = (self.alpha.address, direct_address(self.alpha))[:len(self.alpha.switches)]
+            arguments += tuple(f"--private-link={each}" for each in ends)
         return self.alpha.clusterctl("setup", "--peer", self.beta.address, "--address", address, *votes.prepare(self),
                                      "--timing", self.kind.timing, "--no-test", "--yes", *arguments)
 
+    def _needs_private_links(self):
+        return not self.alpha.has_wireguard and "--private-link" in self.alpha.sh("clusterctl setup -h")
+
     def configure(self, xml):
         """Writes a configuration and a key to both nodes, as for a setup by hand."""
+        xml = with_private_links(xml) if self._needs_private_links() else xml
         self.alpha.run(["sh", "-ec", "mkdir -p /etc/clusterd; clusterctl key new /etc/clusterd/key"])
         self.beta.write("/etc/clusterd/key", self.alpha.run(["cat", "/etc/clusterd/key"]).stdout, 0o600)
         for node in self.both:

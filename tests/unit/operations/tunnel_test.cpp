@@ -95,6 +95,25 @@ TEST_F(TunnelCourse, AMirrorNeverUsesAProcess) {
     EXPECT_FALSE(alpha.flows[1].is_new);
 }
 
+TEST_F(TunnelCourse, ANewDatabaseWaitsForAMissingDevice) {
+    beta.device = TunnelDevice::missing;
+    alpha.flows[0].is_new = beta.flows[0].is_new = true;
+    exchange();
+    EXPECT_THAT(alpha.encrypted, ElementsAre(5432));
+    EXPECT_THAT(beta.encrypted, ElementsAre(5432));
+}
+
+TEST_F(TunnelCourse, ANewDatabaseNeedsNoDeviceOnAPrivateLinkOrBesideAnOlderNode) {
+    alpha.flows[0].is_new = true;
+    TunnelState beside_older = alpha;
+    advance(beside_older, {.device = TunnelDevice::older}, facts);
+    advance(alpha, {.device = TunnelDevice::missing}, {.private_links = {0}});
+    for (TunnelState const& state : {alpha, beside_older}) {
+        EXPECT_THAT(state.encrypted, IsEmpty());
+        EXPECT_FALSE(state.flows[0].is_new);
+    }
+}
+
 TEST_F(TunnelCourse, AnEncryptedPortOutlastsThePeerAndTheDeviceButNotItsResource) {
     alpha.encrypted = {5432, 7789};
     beta = {.device = TunnelDevice::missing};

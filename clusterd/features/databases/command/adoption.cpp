@@ -2,13 +2,16 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/databases/command/adoption_audit.hpp"
 #include "clusterd/features/databases/command/data_offer.hpp"
 #include "clusterd/features/databases/command/database_files.hpp"
 #include "clusterd/features/databases/machine/steps.hpp"
 #include "clusterd/features/databases/model/first_primary.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
+#include "clusterd/features/standby/command/closed_ports.hpp"
 #include "clusterd/features/standby/command/compare_verb.hpp"
+#include "clusterd/features/tunnel/command/encryption_check.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
@@ -159,6 +162,13 @@ private:
         return group != nullptr && has_application(*group);
     }
 
+    void check_privacy(AdoptionPlan& plan, Spec const& present, Spec const& planned, GroupSpec const& group) const {
+        DataPassages passages = new_passages(present, planned, group);
+        passages.push_back({plan.server.data, {}, {plan.server.data}});
+        require_encrypted_places(pair_, plan.primary, passages);
+        plan.warnings.append_range(require_closed_ports(pair_, plan.primary, new_ports(present, planned)));
+    }
+
     PlannedAdoption add(AdoptionPlan& plan, CheckedFile const& active, std::uint64_t revision) {
         CheckedFile const original = parsed_configuration(procedures::without_staging_group(active.xml));
         machine::FirstCopy const copy = order_.with_files ? plan_database_files(pair_, plan, original.spec) : machine::FirstCopy();
@@ -169,6 +179,10 @@ private:
         CheckedFile const proposed = checked_text(edit.xml, "the new configuration", MachineChecks::skipped);
         std::optional<ResourceSpec> const resource = resource_of_server(proposed.spec, plan.server);
         if (!resource) throw Stop{exit_refused, "a resource with another port already has this server. Use 'clusterctl edit'"};
+        require_encryption(pair_, proposed.spec,
+                           {.link = static_cast<std::uint16_t>(Attributes(resource->attributes).number("link", 1) - 1)});
+        if (!order_.is_confirmed)
+            check_privacy(plan, original.spec, proposed.spec, *find_by_name(proposed.spec, resource->name).group);
         // Another host's address is refused before the server is touched.
         if (!order_.addition.address.empty())
             ask_both_nodes(pair_.options, {active.xml, active.spec}, {proposed.xml, proposed.spec});

@@ -16,7 +16,8 @@ namespace clusterd::tool::setup {
 struct Answers {
     std::string peer, address, port, group, name, timing;
     std::vector<std::string> services;
-    std::vector<std::string> links;  // Each is LOCAL,PEER.
+    std::vector<std::string> links;               // Each is LOCAL,PEER.
+    std::vector<std::string> private_links = {};  // Each is the address of one end.
 
     std::string quorum_disk, witness, etcd, fence_agent, gateway;
     std::string etcd_ca_file, etcd_certificate_file, etcd_key_file, etcd_header_file;

@@ -5,6 +5,7 @@
 #include "clusterd/features/protect/command/review.hpp"
 #include "clusterd/features/setup/command/plan_output.hpp"
 #include "clusterd/features/setup/command/port_offer.hpp"
+#include "clusterd/features/setup/command/tunnel_survey.hpp"
 #include "clusterd/wire/actions/cluster.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -82,6 +83,7 @@ std::optional<protect::Protection> plan_protection(Session& session) {
     if (protection.storage.new_mirror_bytes > 0) offer_replication_port(session, first_mirror_port);
     if (auto const port = parse_service_port(protection.database_port); port && !protection.plan.databases.empty())
         offer_replication_port(session, *port);
+    if (protection.storage.new_mirror_bytes > 0 || !protection.plan.databases.empty()) test_tunnel_port(session);
     bool const has_data = !protection.plan.data.empty() || !protection.plan.databases.empty();
     if (has_data && session.plan.vote == ThirdVote::gateway) session.plan.shares_data = true;
     return protection;

@@ -6,6 +6,8 @@
 #include "clusterd/features/setup/command/file_copies.hpp"
 #include "clusterd/features/setup/command/plan_output.hpp"
 #include "clusterd/features/setup/command/port_offer.hpp"
+#include "clusterd/features/setup/command/tunnel_survey.hpp"
+#include "clusterd/features/tunnel/command/encryption_check.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
@@ -76,7 +78,9 @@ void survey_database(Session& session) {
     plan.adoption = describe_adoption(*adoption, copy);
     std::ranges::copy(adoption->warnings, std::back_inserter(plan.warnings));
     std::ranges::copy(copy.notes, std::back_inserter(plan.warnings));
+    require_encryption(session, parsed_configuration(configuration_of(plan)).spec, {});
     offer_replication_port(session, value_or_stop(parse_service_port(adoption->server.port)));
+    test_tunnel_port(session);
 }
 
 std::string final_configuration(Session const& session) {

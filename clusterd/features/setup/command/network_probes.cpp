@@ -7,6 +7,7 @@
 #include "clusterd/platform/net/neighbours.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
+#include "clusterd/wire/tunnel_names.hpp"
 
 #include <fmt/format.h>
 
@@ -130,6 +131,29 @@ LinkEcho::LinkEcho(std::string const& own_address, std::string const& peer_addre
                 ::sendto(fd, tag.data(), tag.size(), 0, as_sockaddr(sender), size);
         }
     });
+}
+
+TunnelEcho::TunnelEcho(std::vector<std::string> const& peer_addresses) {
+    std::vector<UniqueFd> sockets;
+    for (std::string const& peer : peer_addresses) {
+        Endpoint const to = checked_endpoint(peer, tunnel_port);
+        UniqueFd const& fd = sockets.emplace_back(bound_socket(source_address_for(peer), tunnel_port, SOCK_DGRAM));
+        if (::connect(fd.get(), as_sockaddr(to.address), to.size) != 0)
+            throw Stop{exit_failed, fmt::format("{} cannot be reached: {}", peer, errno_text())};
+    }
+    thread_ = std::jthread([this, sockets = std::move(sockets)](std::stop_token const& stop) {
+        for (bool is_heard = false; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
+            for (UniqueFd const& fd : sockets) {
+                char byte = 0;
+                ::send(fd.get(), &byte, 1, 0);
+                if (::recv(fd.get(), &byte, 1, 0) > 0 && !std::exchange(is_heard, true)) heard_.set_value();
+            }
+        }
+    });
+}
+
+bool TunnelEcho::hears_peer(Duration patience) const {
+    return hearing_.wait_for(patience) == std::future_status::ready;
 }
 
 Duration probe_link(std::string const& own_address, std::string const& peer_address, int mtu) {

@@ -5,8 +5,10 @@
 #include "clusterd/core/model/time.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 
+#include <future>
 #include <string>
 #include <thread>
+#include <vector>
 
 namespace clusterd::tool::setup {
 
@@ -20,6 +22,19 @@ public:
 
 private:
     UniqueFd tcp_, udp_;
+    std::jthread thread_;
+};
+
+// While it exists, it sends packets from the tunnel's port to that of each of the peer's addresses, as WireGuard does. A firewall
+// that admits only responses therefore lets the peer's packets in.
+class TunnelEcho {
+public:
+    explicit TunnelEcho(std::vector<std::string> const& peer_addresses);
+    bool hears_peer(Duration patience) const;
+
+private:
+    std::promise<void> heard_;
+    std::future<void> hearing_ = heard_.get_future();
     std::jthread thread_;
 };
 

@@ -18,6 +18,7 @@ using Warnings = std::vector<std::string>;
 
 struct PlannedLink {
     std::array<OwnAddress, 2> ends;
+    bool is_private = false;
 };
 
 struct PlannedFenceParameter {

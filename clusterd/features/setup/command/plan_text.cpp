@@ -40,8 +40,9 @@ std::string promise_of(Plan const& plan) {
 std::vector<PlanRow> describe_plan(Plan const& plan) {
     std::vector<PlanRow> rows{{"Cluster", fmt::format("{}, with the nodes {} and {}", plan.cluster, plan.nodes[0], plan.nodes[1])}};
     for (PlannedLink const& link : plan.links)
-        rows.push_back({"Link", fmt::format("{} ({}) to {} ({})", link.ends[0].address, link.ends[0].interface,
-                                            link.ends[1].address, link.ends[1].interface)});
+        rows.push_back(
+            {"Link", fmt::format("{} ({}) to {} ({}){}", link.ends[0].address, link.ends[0].interface, link.ends[1].address,
+                                 link.ends[1].interface, link.is_private ? ", private: replication is not encrypted there" : "")});
     rows.push_back({"Group", group_description(plan)});
     for (FilesSpec const& files : plan.copy.sets)
         rows.push_back({"Files", files.path + (files.validate.empty() ? "" : ", tested with " + files.validate)});

@@ -34,7 +34,8 @@ std::string nodes_xml(Plan const& plan) {
     std::string xml = "  <!-- The two machines. Their links carry heartbeats, on UDP and TCP port 7780. -->\n";
     for (std::size_t node = 0; node < 2; ++node) {
         xml += "  <node" + xml_attribute("name", plan.nodes[node]) + ">";
-        for (PlannedLink const& link : plan.links) xml += " <link" + xml_attribute("address", link.ends[node].address) + "/>";
+        for (PlannedLink const& link : plan.links)
+            xml += " <link" + xml_attribute("address", link.ends[node].address) + (link.is_private ? R"( private="yes"/>)" : "/>");
         xml += " </node>\n";
     }
     return xml;

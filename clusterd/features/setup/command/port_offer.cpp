@@ -4,6 +4,7 @@
 #include "clusterd/features/setup/command/replacement.hpp"
 #include "clusterd/operations/procedures/machine_steps.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
+#include "clusterd/wire/tunnel_names.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>
@@ -18,7 +19,8 @@ struct PortOpening {
     Machine* machine = nullptr;
     std::string source;
     int port = link_port;
-    bool with_udp = true;
+    Texts protocols = {"udp", "tcp"};
+    bool is_tunnelled = false;
 };
 
 enum class OfferOutcome : std::uint8_t { closed, opened, would_open };
@@ -44,7 +46,10 @@ OfferOutcome offer_openings(Session& session, std::vector<PortOpening> const& wa
         if (firewalls.empty()) continue;
         if (openings.empty()) dialog.say("A firewall is active, and the cluster needs these rules:");
         dialog.say(fmt::format("{} on {}: allow {} port {} from {}", fmt::join(firewalls, " and "), opening.machine->name,
-                               opening.with_udp ? "UDP and TCP" : "TCP", opening.port, opening.source),
+                               opening.protocols.size() > 1       ? "UDP and TCP"
+                               : opening.protocols.at(0) == "udp" ? "UDP"
+                                                                  : "TCP",
+                               opening.port, opening.source),
                    "  ");
         openings.push_back(opening);
     }
@@ -59,11 +64,8 @@ OfferOutcome offer_openings(Session& session, std::vector<PortOpening> const& wa
     dialog.say("Adding the rules");
     session.opened_ports = true;
 
-    for (PortOpening const& opening : openings) {
-        OpenPort request{opening.source, opening.port, {"tcp"}};
-        if (opening.with_udp) request.protocols.emplace_back("udp");
-        opening.machine->perform(request);
-    }
+    for (PortOpening const& opening : openings)
+        opening.machine->perform(OpenPort{opening.source, opening.port, opening.protocols, opening.is_tunnelled});
     return OfferOutcome::opened;
 }
 
@@ -81,13 +83,13 @@ void warn_about_service_ports(Session& session) {
 std::optional<PortOpening> replication_opening(Session& session, ResourceSpec const& resource, std::string const& first_link) {
     Attributes const given(resource.attributes);
     if (auto const port = parse_service_port(given.text("port")); port && resource.traits.replicated)
-        return PortOpening{session.nodes[1].get(), first_link, *port, false};
+        return PortOpening{session.nodes[1].get(), first_link, *port, {"tcp"}, true};
     if (!resource.traits.mirrored) return std::nullopt;
     std::string text;
     session.attempt([&] { text = read_on(*session.nodes[0], "/etc/drbd.d/" + given.text("drbd") + ".json"); });
     auto const record = parse_mirror_record(text);
     if (!record) return std::nullopt;
-    return PortOpening{session.nodes[1].get(), record->link.own, record->port, false};
+    return PortOpening{session.nodes[1].get(), record->link.own, record->port, {"tcp"}, true};
 }
 
 bool firewall_could_explain(Session const& session, Stop const& stop) {
@@ -121,7 +123,7 @@ bool offer_witness_port(Session& session) {
     if (session.witness->perform(FindFirewalls{}).empty()) return false;
     Url const url = value_or_stop(parse_url(session.order.place.path));
     auto const opening_for = [&](Machine& node) {
-        return PortOpening{session.witness.get(), node.perform(FindSource{url.host}), url.port, false};
+        return PortOpening{session.witness.get(), node.perform(FindSource{url.host}), url.port, {"tcp"}};
     };
     return offer_openings(session, {opening_for(*session.nodes[0]), opening_for(*session.nodes[1])}) == OfferOutcome::opened;
 }
@@ -131,10 +133,10 @@ bool offer_witness_port(Session& session, RunningCluster const& cluster) {
     std::string const source = session.nodes[0]->perform(FindSource{url.host});
     auto const& own = cluster.spec.nodes[at(cluster.status.self)].links;
     bool const is_on_a_link = std::ranges::count(own, source, &LinkSpec::address) > 0;
-    std::vector<PortOpening> openings{{session.witness.get(), source, url.port, false}};
+    std::vector<PortOpening> openings{{session.witness.get(), source, url.port, {"tcp"}}};
     for (std::size_t link = 0; link < own.size(); ++link)
         if (!is_on_a_link || own[link].address == source)
-            openings.push_back({session.witness.get(), cluster.peer_spec().links.at(link).address, url.port, false});
+            openings.push_back({session.witness.get(), cluster.peer_spec().links.at(link).address, url.port, {"tcp"}});
     return offer_openings(session, openings) == OfferOutcome::opened;
 }
 
@@ -148,13 +150,20 @@ void offer_ports_of_replacement(Session& session, RunningCluster const& cluster)
         for (ResourceSpec const& resource : group.resources)
             if (auto opening = replication_opening(session, resource, sources.at(0).address))
                 openings.push_back(std::move(*opening));
+    if (openings.size() > sources.size())
+        for (LinkSpec const& source : sources) openings.push_back({session.nodes[1].get(), source.address, tunnel_port, {"udp"}});
     offer_openings(session, openings);
 }
 
 void offer_replication_port(Session& session, int port) {
     auto const& ends = session.plan.links.front().ends;
-    offer_openings(
-        session, {{session.nodes[0].get(), ends[1].address, port, false}, {session.nodes[1].get(), ends[0].address, port, false}});
+    std::vector<PortOpening> openings;
+    for (std::size_t node = 0; node < 2; ++node) {
+        openings.push_back({session.nodes[node].get(), ends[1 - node].address, port, {"tcp"}, true});
+        for (PlannedLink const& link : session.plan.links)
+            openings.push_back({session.nodes[node].get(), link.ends[1 - node].address, tunnel_port, {"udp"}});
+    }
+    offer_openings(session, openings);
 }
 
 }  // namespace clusterd::tool::setup

@@ -17,7 +17,7 @@ bool offer_witness_port(Session& session, RunningCluster const& cluster);
 // The survivor's daemon has the links' port, so the links of a replacement cannot be tested first.
 void offer_ports_of_replacement(Session& session, RunningCluster const& cluster);
 
-// A database replicates over the first link, in either direction.
+// A resource replicates over the first link, in either direction. The tunnel may use any link.
 void offer_replication_port(Session& session, int port);
 
 }  // namespace clusterd::tool::setup

@@ -2,6 +2,7 @@
 #include "clusterd/features/setup/command/replacement.hpp"
 
 #include "clusterd/features/setup/command/port_offer.hpp"
+#include "clusterd/features/setup/command/tunnel_survey.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/json_builder.hpp"
 
@@ -49,6 +50,7 @@ int replace_peer(Session& session) {
         RunningCluster const cluster = plan_replacement(session);
         print_replacement_plan(session);
         offer_ports_of_replacement(session, cluster);
+        test_tunnel_of_replacement(session, cluster);
         confirm_replacement(session);
     });
     if (!session.answers.dry_run) run_procedure(session, replacement_procedure(session.replacement));

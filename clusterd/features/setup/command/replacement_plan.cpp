@@ -1,9 +1,11 @@
 // Checks both machines before a replacement, and shows the plan. See replacement.hpp.
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/data/model/messages/mirror_step.hpp"
 #include "clusterd/features/protect/machine/group_software.hpp"
 #include "clusterd/features/setup/command/plan_output.hpp"
 #include "clusterd/features/setup/command/replacement.hpp"
 #include "clusterd/features/setup/command/replacement_rules.hpp"
+#include "clusterd/features/standby/command/closed_ports.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "config/credential_files.hpp"
 #include "config/file_sets.hpp"
@@ -85,6 +87,17 @@ void plan_mirror_disk(Session& session, NodeReplacement& plan, std::string const
             "{} has no disk {}. Afterwards, run 'clusterctl mirror restore {} --disk PATH'.", session.facts[1].name, disk, mirror));
 }
 
+// What the survivor stores, it stores already. `mirror restore` checks a mirror's new disk.
+void require_same_privacy(Session& session, Spec const& spec) {
+    std::string const& survivor = session.nodes[0]->name;
+    for (GroupSpec const& group : spec.groups) {
+        DataPassages passages = new_passages({}, spec, group);
+        for (DataPassage& each : passages) each = {each.from, {}, each.on_second};
+        require_encrypted_places(session, survivor, passages);
+    }
+    session.plan.warnings.append_range(require_closed_ports(session, survivor, new_ports({}, spec)));
+}
+
 void warn_about_optional_services(Session& session) {
     inspect_nodes(session, {"clusterd-remote.service", "clusterd-sentinel.service"});
     for (UnitFacts const& unit : session.facts[0].units)
@@ -121,6 +134,7 @@ RunningCluster plan_replacement(Session& session) {
     }
     if (spec.quorum_disk && (status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow))
         plan.vote = VotePlace{*spec.quorum_disk, spec.witness};
+    require_same_privacy(session, spec);
     plan_credentials(session, cluster, plan);
     plan_software(session, cluster, plan);
     warn_about_optional_services(session);

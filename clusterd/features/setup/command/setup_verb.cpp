@@ -131,6 +131,9 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--link", answers->links,
                     "A link for heartbeats. Repeat the option for more links (default: every shared subnet)")
         .type_name("LOCAL,PEER");
+    verb.add_option("--private-link", answers->private_links,
+                    "Do not encrypt the replication on the link with this address, because nobody else can reach its cable")
+        .type_name("ADDRESS");
     verb.add_option("--timing", answers->timing,
                     "default, fast, ultra, vm, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");

@@ -1,12 +1,16 @@
 // Tests the two machines and the network between them, and completes the plan. See session.hpp.
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/databases/command/adoption_plan.hpp"
 #include "clusterd/features/setup/command/database.hpp"
 #include "clusterd/features/setup/command/file_copies.hpp"
 #include "clusterd/features/setup/command/plan_output.hpp"
 #include "clusterd/features/setup/command/port_offer.hpp"
 #include "clusterd/features/setup/command/session.hpp"
+#include "clusterd/features/setup/command/tunnel_survey.hpp"
+#include "clusterd/features/standby/command/closed_ports.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/procedures/daemon_pair.hpp"
 #include "clusterd/programs/clusterctl/procedures/system_tools.hpp"
 #include "config/advice/advice.hpp"
 
@@ -88,6 +92,7 @@ void test_links(Session& session) {
     if (plan.links.empty()) throw Stop{exit_failed, failures.back()};
     for (std::string const& failure : failures) plan.warnings.push_back("A possible link is not used: " + failure + ".");
     warn_about_links(plan);
+    choose_private_links(session);
 }
 
 void choose_port(Session& session) {
@@ -269,6 +274,12 @@ void survey(Session& session) {
     survey_database(session);
     session.step = "check the configuration";
     check_configuration(plan);
+    if (!answers.protect.empty()) return;
+    session.step = "compare the disks and firewalls";
+    Spec const planned = parsed_configuration(final_configuration(session)).spec;
+    std::string const& first = plan.database.empty() ? plan.nodes[0] : answers.primary;
+    require_encrypted_places(session, first, {}, planned);
+    plan.warnings.append_range(require_closed_ports(session, first, new_ports({}, planned)));
 }
 
 }  // namespace clusterd::tool::setup

@@ -68,7 +68,13 @@ void offer_address_trial(Performer& performer) {
 void offer_network_probes(Performer& performer) {
     auto const echoes = std::make_shared<std::list<LinkEcho>>();
     performer.offer<StartEcho>([echoes](auto const& action) { echoes->emplace_back(action.own, action.peer); });
-    performer.offer<StopEchoes>([echoes](auto const&) { echoes->clear(); });
+    auto const tunnel = std::make_shared<std::optional<TunnelEcho>>();
+    performer.offer<StartTunnelEcho>([tunnel](auto const& action) { tunnel->emplace(action.peers); });
+    performer.offer<HearsTunnelEcho>([tunnel](auto const& action) { return tunnel->value().hears_peer(action.patience); });
+    performer.offer<StopEchoes>([echoes, tunnel](auto const&) {
+        echoes->clear();
+        tunnel->reset();
+    });
     performer.offer<ProbeLink>([](auto const& action) { return probe_link(action.own, action.peer, action.mtu); });
     performer.offer<RequireUnusedAddress>([](auto const& action) { require_unused_address(action.address, action.interface); });
     performer.offer<FindHolder>([](auto const& action) { return other_holder_of(action.address, action.interface); });

@@ -122,6 +122,18 @@ struct StartEcho {
     std::string own, peer;
 };
 
+struct StartTunnelEcho {
+    static constexpr char const* name = "start_tunnel_echo";
+    using Reply = NoReply;
+    Texts peers;
+};
+
+struct HearsTunnelEcho {
+    static constexpr char const* name = "hears_tunnel_echo";
+    using Reply = bool;
+    Duration patience;
+};
+
 struct StopEchoes {
     static constexpr char const* name = "stop_echoes";
     using Reply = NoReply;

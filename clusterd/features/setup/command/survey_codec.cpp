@@ -42,6 +42,8 @@ CLUSTERD_MESSAGE(AwaitMark::Reply, (seen));
 CLUSTERD_MESSAGE(EndAddressTrial, ());
 CLUSTERD_MESSAGE(SendMark, (from, to, mark));
 CLUSTERD_MESSAGE(StartEcho, (own, peer));
+CLUSTERD_MESSAGE(StartTunnelEcho, (peers));
+CLUSTERD_MESSAGE(HearsTunnelEcho, (patience));
 CLUSTERD_MESSAGE(StopEchoes, ());
 CLUSTERD_MESSAGE(ProbeLink, (own, peer, mtu));
 CLUSTERD_MESSAGE(RequireUnusedAddress, (address, interface));

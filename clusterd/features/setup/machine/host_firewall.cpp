@@ -6,6 +6,7 @@
 #include "clusterd/platform/os/run_program.hpp"
 #include "clusterd/platform/os/systemctl.hpp"
 #include "clusterd/wire/actions/setup/machine.hpp"
+#include "clusterd/wire/tunnel_names.hpp"
 #include "config/text/interfaces.hpp"
 #include "config/text/values.hpp"
 
@@ -14,6 +15,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
+#include <set>
 
 namespace clusterd::procedures {
 namespace {
@@ -46,11 +49,14 @@ void allow_in_ufw(std::string const& source, int port, std::string const& protoc
     run_firewall_command(rule("prepend"));
 }
 
-std::string firewalld_zone_for(std::string const& source) {
+std::string interface_towards(std::string const& source) {
     auto const route = split_blanks(run_firewall_command({"ip", "-oneline", "route", "get", source}));
     auto const device = std::ranges::find(route, "dev");
-    std::string const zone = firewalld_zone_of(run_firewall_command({"firewall-cmd", "--get-active-zones"}), source,
-                                               route.end() - device > 1 ? *(device + 1) : "");
+    return route.end() - device > 1 ? *(device + 1) : "";
+}
+
+std::string firewalld_zone_for(std::string const& source, std::string const& interface) {
+    std::string const zone = firewalld_zone_of(run_firewall_command({"firewall-cmd", "--get-active-zones"}), source, interface);
     return std::string(trim(zone.empty() ? run_firewall_command({"firewall-cmd", "--get-default-zone"}) : zone));
 }
 
@@ -69,7 +75,7 @@ void allow_in_firewalld(std::string const& zone, std::string const& rule, Firewa
 }
 
 void open_port(Performer& performer, OpenPort const& action) {
-    auto const& [from, port, protocols] = action;
+    auto const& [from, port, protocols, is_tunnelled] = action;
     std::string const source = format_address(value_or_stop(parse_address(from)));
     char const* const family = source.find(':') == std::string::npos ? "ipv4" : "ipv6";
     FirewallUndo const undo = [&performer](Texts const& removal) { performer.note(RemoveFirewallRule{removal}); };
@@ -78,8 +84,9 @@ void open_port(Performer& performer, OpenPort const& action) {
             for (std::string const& protocol : protocols) allow_in_ufw(source, port, protocol, undo);
             continue;
         }
-        std::string const zone = firewalld_zone_for(source);
-        for (std::string const& protocol : protocols)
+        std::set zones{firewalld_zone_for(source, interface_towards(source))};
+        if (is_tunnelled) zones.insert(firewalld_zone_for(source, tunnel_interface));
+        for (auto const& [zone, protocol] : std::views::cartesian_product(zones, protocols))
             allow_in_firewalld(
                 zone,
                 fmt::format("rule family={} source address={} port port={} protocol={} accept", family, source, port, protocol),

@@ -53,7 +53,7 @@ public:
         post_.tell_peer(pack(told_ = own_));
         post_.ask(other(context_.self), {"tunnel", "hello"}, longest_wait_for_tunnel, [this](Result<std::string> const& answer) {
             if (answer || !post_.has_peer() || has_peers_state_) return;
-            from_peer(pack(TunnelState{.device = TunnelDevice::missing, .lack = "it runs an older clusterd"}));
+            from_peer(pack(TunnelState{.device = TunnelDevice::older}));
         });
         follow();
     }
@@ -156,7 +156,7 @@ private:
         keeper_.want(order());
         record(before);
         if (std::exchange(told_, own_) != own_) post_.tell_peer(pack(own_));
-        post_.report(tunnel_findings(own_, sight_));
+        post_.report(tunnel_findings(own_, peer_, sight_));
         release_waiting(now);
     }
 
@@ -208,8 +208,7 @@ private:
         TunnelDevice const device =
             is_wanted && (!report.error.empty() || report.device != TunnelDevice::missing) ? report.device : TunnelDevice::unknown;
         if (std::exchange(own_.device, device) != device) tests_.run_within({});
-        if (std::exchange(own_.lack, report.error) != report.error && !report.error.empty() && own_.encrypted.empty())
-            note(fmt::format("replication is not encrypted, because {} has no tunnel: {}", sight_.node, report.error));
+        own_.lack = report.error;
         update();
     }
 
@@ -268,8 +267,7 @@ private:
         if (!keeper_.is_settled()) return false;
         if (!post_.has_peer()) return true;
         return has_peers_state_ && std::ranges::none_of(flows_of_both(own_, peer_), [&](ReplicationFlow const& flow) {
-                   return flow.resource == resource && flow.is_new && !cannot_carry(flow, own_, peer_) &&
-                          !std::ranges::contains(own_.encrypted, flow.port);
+                   return flow.resource == resource && flow.is_new && !std::ranges::contains(own_.encrypted, flow.port);
                });
     }
 

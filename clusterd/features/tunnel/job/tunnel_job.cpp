@@ -9,9 +9,11 @@
 #include <fmt/format.h>
 
 #include <net/if.h>
+#include <sched.h>
 #include <sys/ioctl.h>
 #include <algorithm>
 #include <functional>
+#include <future>
 
 namespace clusterd::tunnel {
 namespace {
@@ -67,12 +69,24 @@ int tunnel_mtu(TunnelOrder const& order) {
     return std::max(smallest - wireguard_overhead, 1280);
 }
 
+void create_interface() {
+    auto const made = run_ip(false, fmt::format("link add {} type wireguard\n", tunnel_interface));
+    if (made.err.contains("Unknown device type")) throw std::runtime_error("its kernel has no WireGuard");
+    require(made, "creating a WireGuard interface");
+}
+
+// The trial interface ends with the network namespace of its thread.
+TunnelReport inspect_tunnel(procedures::InspectTunnel const& /*action*/) {
+    if (has_userspace_wireguard()) return {procedures::TunnelDevice::userspace};
+    auto const try_interface = [] {
+        if (::unshare(CLONE_NEWNET) == 0) create_interface();
+    };
+    auto const failure = procedures::failure_from([&] { std::async(std::launch::async, try_interface).get(); });
+    return failure ? TunnelReport{.error = failure->message} : TunnelReport{procedures::TunnelDevice::kernel};
+}
+
 procedures::TunnelDevice set_up_interface(TunnelOrder const& order) {
-    if (tunnel_index() == 0) {
-        auto const made = run_ip(false, fmt::format("link add {} type wireguard\n", tunnel_interface));
-        if (made.err.contains("Unknown device type")) throw std::runtime_error("its kernel has no WireGuard");
-        require(made, "creating a WireGuard interface");
-    }
+    if (tunnel_index() == 0) create_interface();
     procedures::TunnelDevice const device = configure_wireguard(order);
     int const mtu = tunnel_mtu(order);
     if (mtu != mtu_of(tunnel_index()) || !value_or_throw(net::find_link(tunnel_interface)).value().up)
@@ -148,6 +162,10 @@ void remove_tunnel(TunnelOrder const& order) {
 }
 
 }  // namespace
+
+void offer_tunnel_inspection(procedures::Performer& performer) {
+    performer.offer<procedures::InspectTunnel>(inspect_tunnel);
+}
 
 // Each step is made even if an earlier one has failed, because the rules and the guard each keep the ports out of clear text.
 void run_tunnel_job(JobChannel& channel) {

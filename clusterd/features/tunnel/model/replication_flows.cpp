@@ -33,6 +33,7 @@ ReplicationFlows configured_flows(Spec const& spec, Decision const& decision, Re
 
 CourseFacts course_facts(Spec const& spec, Decision const& decision) {
     CourseFacts facts;
+    facts.private_links.assign_range(spec.nodes[0].private_links);
     for (auto const& [resource, mark] : decision.old_copies) facts.outdated.insert(resource);
     for (GroupSpec const& group : spec.groups) {
         auto const placed = decision.groups.find(group.name);

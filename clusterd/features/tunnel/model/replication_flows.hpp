@@ -10,7 +10,7 @@ namespace clusterd::tunnel {
 // The flows of the databases, and the mirrors among `known`. A known flow stays as new as it was.
 ReplicationFlows configured_flows(Spec const& spec, Decision const& decision, ReplicationFlows const& known);
 
-// Only its lists of resources are set.
+// Only its lists are set.
 CourseFacts course_facts(Spec const& spec, Decision const& decision);
 
 // It is empty if no traffic could need the tunnel: both nodes are on one machine, or their only link is private.

@@ -8,8 +8,9 @@
 namespace clusterd::tunnel {
 namespace {
 
-bool suits(TunnelDevice device, ReplicationFlow const& flow) {
-    return device == TunnelDevice::kernel || (device == TunnelDevice::userspace && !flow.is_mirror);
+// A new database waits for the tunnel unless its link is private. The command that makes a mirror has asked for that already.
+bool may_begin_in_clear_text(ReplicationFlow const& flow, TunnelState const& peer, CourseFacts const& facts) {
+    return flow.is_mirror || peer.device == TunnelDevice::older || std::ranges::contains(facts.private_links, flow.link);
 }
 
 void judge_trial(TunnelState& own, TunnelState const& peer, ReplicationFlows const& flows, CourseFacts const& facts) {
@@ -32,6 +33,10 @@ ReplicationFlows flows_of_both(TunnelState const& own, TunnelState const& peer) 
     return by_port | std::views::values | std::ranges::to<ReplicationFlows>();
 }
 
+bool suits(TunnelDevice device, ReplicationFlow const& flow) {
+    return device == TunnelDevice::kernel || (device == TunnelDevice::userspace && !flow.is_mirror);
+}
+
 bool can_carry(ReplicationFlow const& flow, TunnelState const& own, TunnelState const& peer) {
     return suits(own.device, flow) && suits(peer.device, flow);
 }
@@ -42,12 +47,16 @@ bool cannot_carry(ReplicationFlow const& flow, TunnelState const& own, TunnelSta
 }
 
 void advance(TunnelState& own, TunnelState const& peer, CourseFacts const& facts) {
-    for (ReplicationFlow& flow : own.flows) flow.is_new &= !cannot_carry(flow, own, peer);
+    auto const stays_clear = [&](ReplicationFlow const& flow) {
+        return cannot_carry(flow, own, peer) && may_begin_in_clear_text(flow, peer, facts);
+    };
+    for (ReplicationFlow& flow : own.flows) flow.is_new &= !stays_clear(flow);
+    bool const knows_both = own.device != TunnelDevice::unknown && peer.device != TunnelDevice::unknown;
     ReplicationFlows const flows = flows_of_both(own, peer);
     TunnelPorts encrypted;
     for (ReplicationFlow const& flow : flows) {
         bool const is_settled = std::ranges::contains(own.encrypted, flow.port) || std::ranges::contains(peer.encrypted, flow.port);
-        if (is_settled || (flow.is_new && can_carry(flow, own, peer))) encrypted.push_back(flow.port);
+        if (is_settled || (flow.is_new && knows_both && !stays_clear(flow))) encrypted.push_back(flow.port);
     }
     own.encrypted = std::move(encrypted);
     judge_trial(own, peer, flows, facts);

@@ -18,12 +18,15 @@ struct CourseFacts {
     bool trial_is_over = false;
     std::set<std::string> outdated = {};  // These resources lack a second current copy.
     std::set<std::string> in_maintenance = {};
+    std::vector<std::size_t> private_links = {};
 };
 
 // The flows of both nodes, by port. A flow is new if either node says so.
 ReplicationFlows flows_of_both(TunnelState const& own, TunnelState const& peer);
 
-// Whether both nodes have a device that may carry the flow. A process in the path of a mirror could deadlock.
+// A process in the path of a mirror could deadlock.
+bool suits(TunnelDevice device, ReplicationFlow const& flow);
+// Whether both nodes have a device that suits the flow.
 bool can_carry(ReplicationFlow const& flow, TunnelState const& own, TunnelState const& peer);
 // Whether one of the nodes is known to lack such a device.
 bool cannot_carry(ReplicationFlow const& flow, TunnelState const& own, TunnelState const& peer);

@@ -22,17 +22,26 @@ Finding blocked_flow(ReplicationFlow const& flow, TunnelSight const& sight, bool
                                 flow.port, tunnel_interface, or_declare_private)};
 }
 
-std::vector<Finding> tunnel_findings(TunnelState const& own, TunnelSight const& sight) {
+std::vector<Finding> tunnel_findings(TunnelState const& own, TunnelState const& peer, TunnelSight const& sight) {
     std::vector<Finding> findings;
+    std::set<std::string> reported;  // Redis Cluster has two flows.
     for (ReplicationFlow const& flow : own.flows) {
         if (flow.link >= sight.links.size()) continue;
         if (auto const& link = sight.links[flow.link]; link.is_private && !link.is_silent) continue;
+        if (!reported.insert(flow.resource + (std::ranges::contains(sight.blocked, flow.port) ? " blocked" : "")).second) continue;
         bool const is_encrypted = std::ranges::contains(own.encrypted, flow.port);
         if (is_encrypted && own.device == TunnelDevice::missing)
             findings.push_back(
                 {.cause = Cause::tunnel_failing,
                  .message = fmt::format("{} cannot replicate, because {} has no encrypted tunnel: {}.", flow.resource, sight.node,
                                         own.lack),
+                 .next = fmt::format("Check that 'modprobe wireguard' works on {}. {}", sight.node, or_declare_private)});
+        else if (!is_encrypted && !flow.is_new && own.device >= TunnelDevice::missing && !suits(own.device, flow) &&
+                 peer.device >= TunnelDevice::missing && !sight.links[flow.link].is_private)
+            findings.push_back(
+                {.cause = Cause::clear_text,
+                 .message = fmt::format("{} replicates in clear text, because {} has no encrypted tunnel: {}.", flow.resource,
+                                        sight.node, own.lack.empty() ? "its kernel has no WireGuard" : own.lack),
                  .next = fmt::format("Check that 'modprobe wireguard' works on {}. {}", sight.node, or_declare_private)});
         else if (std::ranges::contains(sight.blocked, flow.port))
             findings.push_back(blocked_flow(flow, sight, is_encrypted));

@@ -15,6 +15,6 @@ struct TunnelSight {
 // The sentence about a port that has failed its test, and the step.
 Finding blocked_flow(ReplicationFlow const& flow, TunnelSight const& sight, bool is_encrypted);
 
-std::vector<Finding> tunnel_findings(TunnelState const& own, TunnelSight const& sight);
+std::vector<Finding> tunnel_findings(TunnelState const& own, TunnelState const& peer, TunnelSight const& sight);
 
 }  // namespace clusterd::tunnel

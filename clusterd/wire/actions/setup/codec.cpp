@@ -33,7 +33,7 @@ CLUSTERD_MESSAGE(InstallFile, (path, content, displace));
 CLUSTERD_MESSAGE(PutFileBack, (path, saved));
 CLUSTERD_MESSAGE(SaveTree, (path, arriving));
 CLUSTERD_MESSAGE(RestoreTree, (path, directory));
-CLUSTERD_MESSAGE(OpenPort, (from, port, protocols));
+CLUSTERD_MESSAGE(OpenPort, (from, port, protocols, is_tunnelled));
 CLUSTERD_MESSAGE(RemoveFirewallRule, (command));
 
 BOOST_DESCRIBE_STRUCT(VotePlace, (), (path, access))

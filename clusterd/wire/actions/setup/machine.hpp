@@ -119,6 +119,7 @@ struct OpenPort {
     std::string from;
     int port = 0;
     Texts protocols;
+    bool is_tunnelled = false;  // The packets may also arrive on the tunnel's interface.
 };
 
 struct RemoveFirewallRule {

@@ -60,7 +60,7 @@ def set_up(pair, app, *options):
     command = f"clusterctl setup --peer {pair.beta.address} --address {SERVICE} --quorum-disk {QUORUM} --protect {app.units[0]}"
     with pair.expecting(*CUT_OFF):  # Setup tests a failover.
         screen = " ".join(type_block(pair.alpha, Block("", " ".join(["# on alpha\n", command, *options])), CONFIRMATIONS).split())
-    for text in ("On a new mirror", "installs drbd-utils on both nodes", "7789 between 10.0.0.11 and 10.0.0.12", "WireGuard"):
+    for text in ("On a new mirror", "installs drbd-utils on both nodes", "7789 between 10.0.0.11 and 10.0.0.12", "encrypted"):
         assert text in screen
     app.address, app.group = SERVICE, re.search(r"The group (\S+) is protected", screen)[1]
     await_recovery(pair, app)

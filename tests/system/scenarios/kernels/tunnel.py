@@ -1,14 +1,13 @@
 """A mirror in the tunnel, with the WireGuard of Debian's kernel."""
 import re
-import statistics
 
 import pytest
 
 from harness.direct_cable import DirectCable, direct_address
 from harness.network import switch_drops
-from harness.output import announce, say
+from harness.output import announce
 from harness.votes import QUORUM
-from scenarios.kernels.steps import SPARE, app, await_mirror, await_owner, output_of
+from scenarios.kernels.steps import SPARE, app, await_mirror, await_owner
 from tools import wait_for
 from wire_tap import WireTap
 
@@ -38,16 +37,6 @@ def await_path(pair, tap, owner, network):
     await_mirror(pair)
 
 
-def flushed_writes(node):
-    """Returns the rates of five runs."""
-    script = "dd if=/dev/zero of=/srv/data/rate bs=4k count=200 oflag=dsync conv=notrunc"
-    return [200 / float(re.search(r"copied, ([\d.]+) s", output_of(node, script))[1]) for _ in range(6)][1:]
-
-
-def report(name, rates):
-    say(f"{name}: {statistics.median(rates):.0f} flushed writes a second ({min(rates):.0f} to {max(rates):.0f})")
-
-
 def test_mirror(pair):
     alpha, beta = pair.both
     cable = DirectCable(pair)
@@ -62,7 +51,6 @@ def test_mirror(pair):
         await_mirror(pair)
         assert not tap.clear[DRBD], "the first copy was sent in clear text"
         await_path(pair, tap, alpha, CABLE)
-        report("Encrypted", flushed_writes(alpha))
 
         announce("A new kernel without the module")
         alpha.sh("touch /boot/vmlinuz-9.9.9")
@@ -91,10 +79,8 @@ def test_mirror(pair):
             await_mirror(pair)
         assert DRBD not in tap.clear and tap.tunnelled[LAN] > 200000
         await_path(pair, tap, beta, CABLE)
-        report("Encrypted", flushed_writes(beta))
 
         announce("The cable is declared private")
         beta.write("/root/private.xml", re.sub(r'(address="192[\d.]+")', r'\1 private="yes"', beta.sh("clusterctl show config")))
         beta.clusterctl("apply /root/private.xml --yes")
         wait_for("clear text", lambda: write(beta, "clear") or SECRET.encode() in tap.clear[DRBD], 60, 1)
-        report("On a private cable", flushed_writes(beta))

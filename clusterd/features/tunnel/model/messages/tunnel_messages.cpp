@@ -4,7 +4,7 @@
 
 namespace clusterd::procedures {
 
-BOOST_DESCRIBE_ENUM(TunnelDevice, unknown, missing, userspace, kernel)
+BOOST_DESCRIBE_ENUM(TunnelDevice, unknown, older, missing, userspace, kernel)
 BOOST_DESCRIBE_STRUCT(TunnelLink, (), (own, peer, is_private, is_silent, is_former))
 BOOST_DESCRIBE_STRUCT(TunnelProbe, (), (own, peer, port))
 CLUSTERD_MESSAGE(ReplicationFlow, (resource, port, link, is_mirror, is_only_for_nodes, is_new));
@@ -12,6 +12,7 @@ CLUSTERD_MESSAGE(TunnelState, (flows, device, lack, silent_links, passed, offer,
 CLUSTERD_MESSAGE(StoredTunnel, (flows, encrypted));
 CLUSTERD_MESSAGE(TunnelOrder, (node, key, has_new_key, links, carrier, routed, guarded, only_for_nodes));
 CLUSTERD_MESSAGE(TunnelReport, (device, error));
+CLUSTERD_MESSAGE(InspectTunnel, ());
 CLUSTERD_PACKABLE(TunnelProbes);
 CLUSTERD_PACKABLE(TunnelPorts);
 

@@ -20,8 +20,8 @@ struct ReplicationFlow {
 };
 using ReplicationFlows = std::vector<ReplicationFlow>;
 
-// `userspace` is an interface that somebody else has made with wireguard-go.
-enum class TunnelDevice : std::uint8_t { unknown, missing, userspace, kernel };
+// `older` stands for a peer whose clusterd has no tunnel. `userspace` is an interface that somebody has made with wireguard-go.
+enum class TunnelDevice : std::uint8_t { unknown, older, missing, userspace, kernel };
 
 // One node's part in the tunnel. The peer gets it after each change.
 struct TunnelState {
@@ -67,6 +67,12 @@ struct TunnelOrder {
 struct TunnelReport {
     TunnelDevice device = TunnelDevice::missing;
     std::string error = {};
+};
+
+// The job "data" finds out which device a tunnel has, or would get.
+struct InspectTunnel {
+    static constexpr char const* name = "inspect_tunnel";
+    using Reply = TunnelReport;
 };
 
 // The order of the job "tunnel-test", which answers with the TunnelPorts that have passed.
