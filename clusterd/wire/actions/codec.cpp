@@ -148,6 +148,7 @@ CLUSTERD_MESSAGE(ApplicationAddition, (command, group, source, directories, unit
 CLUSTERD_MESSAGE(FindLeftState, (units));
 BOOST_DESCRIBE_STRUCT(ServiceQuestion, (), (service, address, port, udp, dialect, name))
 BOOST_DESCRIBE_STRUCT(ServiceAnswer, (), (question, works, text, page, title, certificate, hosts))
+CLUSTERD_MESSAGE(FindEncryption, (places));
 CLUSTERD_MESSAGE(AskServices, (questions, site));
 CLUSTERD_MESSAGE(AskServices::Reply, (answers));
 

@@ -85,6 +85,14 @@ struct InspectDataTarget {
     DataAccounts accounts = {};
 };
 
+// Whether the disks below each place are encrypted. A place is a path, which need not exist, a device, or a volume group.
+struct FindEncryption {
+    static constexpr char const* name = "find_encryption";
+    static constexpr char encrypted = 'e', plain = 'p', absent = '?';  // A device or volume group is absent.
+    using Reply = std::string;                                         // One of these for each place.
+    Texts places;
+};
+
 // Marks the node as prepared, and brings the home's staging folder up to date. The reply is the number of bytes written.
 struct PrepareData {
     static constexpr char const* name = "prepare_data";

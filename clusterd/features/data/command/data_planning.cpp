@@ -6,6 +6,7 @@
 #include "clusterd/diagnosis/failover_verdict.hpp"
 #include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/copy_effort.hpp"
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "config/builder/problems.hpp"
 #include "config/edit/finishing.hpp"
 #include "config/file_sets.hpp"
@@ -55,6 +56,8 @@ void DataPlanning::choose_storage() {
         mount_ = volume_->mount;
         is_mirrored_ = true;
     }
+    for (std::string const& path : paths())
+        require_encrypted_places(pair_, owner().name, {passage_of_data(active_.spec, path, storage_, requested_.place)});
     if (!requested_.size.empty() && !is_mirrored_) throw data_refusal("--size applies only to a new mirror. Omit it");
     // An interrupted run of the same command may have created it.
     if (!(requested_.size + requested_.place).empty() && !volume_)
@@ -215,7 +218,6 @@ void DataPlanning::show_plan(procedures::Procedure const& procedure) {
     pair_.dialog.say(storage_text(), "Storage  ");
     if (ceiling_ != 0) pair_.dialog.say(ceiling_text(ceiling_), "         ");
     if (is_copy()) pair_.dialog.say(copy_promise, "Promise  ");
-    if (is_mirrored_ && !volume_) pair_.dialog.say("DRBD's traffic is encrypted if both kernels have WireGuard.", "         ");
     Spec const planned = checked_edit();
     FailoverDesign const design = failover_design(third_vote_of(planned), *find_group(planned, running_.name));
     pair_.dialog.say(verdict_sentences(planned_verdict(design)), "Failover ");

@@ -2,6 +2,8 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/features/standby/model/messages/firewall_trial.hpp"
+#include "clusterd/features/tunnel/model/messages/tunnel_messages.hpp"
 #include "clusterd/operations/adoption_ledger.hpp"
 #include "clusterd/operations/procedures/performer.hpp"
 #include "clusterd/platform/guard/client.hpp"
@@ -10,6 +12,7 @@
 #include "config/resource_types/data.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace clusterd {
 namespace {
@@ -78,6 +81,12 @@ ActionOrder order_data_action(DutyContext const& context, std::string const& bod
 
 ActionOrder order_data_look(DutyContext const& /*context*/, std::string const& body) {
     return {pack(packed(procedures::LookAtData{procedures::unpack<procedures::DataPlace>(body)}))};
+}
+
+ActionOrder order_data_question(DutyContext const& /*context*/, std::string const& body) {
+    using namespace procedures;
+    constexpr std::array questions{DescribeFirewall::name, TryFirewall::name, InspectTunnel::name, FindEncryption::name};
+    return {body, std::ranges::contains(questions, unpack<PackedAction>(body).name) ? "" : "the question is unknown"};
 }
 
 void describe_peer_data(DutyContext const& context, DutyPost& post, std::string const& body, DutyReply const& reply) {

@@ -15,6 +15,7 @@ Result<procedures::DataFacts> data_facts_in(Result<std::string> const& answer);
 // These throw Stop if `body` is malformed. The last tells a driver what the peer has at a path.
 ActionOrder order_data_action(DutyContext const& context, std::string const& body);
 ActionOrder order_data_look(DutyContext const& context, std::string const& body);
+ActionOrder order_data_question(DutyContext const& context, std::string const& body);  // An action that changes nothing.
 void describe_peer_data(DutyContext const& context, DutyPost& post, std::string const& body, DutyReply const& reply);
 
 }  // namespace clusterd

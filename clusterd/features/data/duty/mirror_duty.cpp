@@ -8,6 +8,7 @@
 #include "clusterd/features/data/model/messages/mirror_watch.hpp"
 #include "clusterd/features/data/model/mirror_differences.hpp"
 #include "clusterd/features/tunnel/duty/tunnel_keeper.hpp"
+#include "clusterd/features/tunnel/model/replication_flows.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
@@ -278,6 +279,8 @@ private:
                 [this, name](Result<std::string> const& line) {
                     MirrorReply const reply = reply_in(line);
                     failures_[name] = reply;
+                    if (!reply.record && reply.error.empty()) hand_written_.insert(name);
+                    if (reply.record) hand_written_.erase(name);
                     if (reply.record) tell_tunnel("cover", *reply.record, false, [](auto const&) {});
                     if (reply.record) positions_.watch(name, reply.record->number);
                     if (reply.record && reply.record->file_bytes && files_.try_emplace(name).second) fill_holes(name);
@@ -332,6 +335,13 @@ private:
         for (auto const& [name, each] : verifications_)
             if (each.different_bytes > 0 && is_configured(name))
                 findings.emplace_back(different_halves(name, each.different_bytes)).group = group_of_mirror(spec, name)->name;
+        for (std::string const& name : hand_written_)
+            if (is_configured(name) && !tunnel::tunnel_links(spec, context_.self).empty())
+                findings.push_back(
+                    {.cause = Cause::older_protection,
+                     .message = fmt::format("The hand-written DRBD resource {} does not use the encrypted tunnel.", name),
+                     .next = "Keep it on a cable that nobody else can reach, or make a new mirror with 'clusterctl add mirror'.",
+                     .group = group_of_mirror(spec, name)->name});
         for (auto const& [name, keeper] : keepers_) std::ranges::copy(keeper->findings(), std::back_inserter(findings));
         post_.report(std::move(findings));
         if (failures_.empty()) return;
@@ -347,6 +357,7 @@ private:
     MirrorPositions positions_{context_, post_, [this](std::string const& name) { recheck(name, [](auto const&) {}); }};
     std::map<std::string, std::shared_ptr<MirrorKeeper>> keepers_;
     procedures::Texts tunnelled_;
+    std::set<std::string> hand_written_;
     std::optional<std::string> host_name_;
     Loop::HandlePtr host_name_check_;
     std::map<std::string, HeldStart> held_;

@@ -1,3 +1,4 @@
+#include "clusterd/features/data/job/disks/encryption.hpp"
 #include "clusterd/features/data/job/jobs.hpp"
 #include "resources/data/added_disks.hpp"
 #include "resources/data/data_home.hpp"
@@ -9,6 +10,7 @@ void offer_data_actions(Performer& performer) {
     performer.offer<LookAtData>([](auto const& action) { return DataHome(action.place).facts(); });
     performer.offer<ResolveDataPath>([](auto const& action) { return resolve_data_path(action.path); });
     performer.offer<MeasureData>([](auto const& action) { return measure_data(action.path); });
+    performer.offer<FindEncryption>(disks::find_encryption);
     performer.offer<InspectDataTarget>(inspect_data_target);
     performer.offer<PrepareData>([](auto const& action) { return DataHome(action.place).lock().prepare(); });
     performer.offer<RetireData>(

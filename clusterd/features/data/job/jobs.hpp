@@ -9,6 +9,9 @@ namespace clusterd {
 // The job that keeps files equal. It runs a SetKeeper for each set, and is replaced when the sets change.
 void run_files_job(JobChannel& channel);
 
+// Gets a files::JobSetup, and removes the private keys among the versions of all other sets.
+void run_former_files_job(JobChannel& channel);
+
 // The job "mirror": it performs one step of messages/mirror_step.hpp on this node.
 void run_mirror_job(JobChannel& channel);
 

@@ -1,11 +1,14 @@
 #include "clusterd/features/protect/command/addition_command.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/protect/model/resource_addition.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
+#include "clusterd/features/standby/command/closed_ports.hpp"
 #include "clusterd/features/standby/command/compare_verb.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "config/parse.hpp"
 
 #include <fmt/format.h>
 
@@ -71,6 +74,18 @@ Result<Done> AdditionCommand::check_placement(editing::Edit& edit) const {
     return Done{};
 }
 
+// A service is as private as where it runs, and anything else as on the owner of its group.
+procedures::Texts AdditionCommand::check_privacy(Spec const& present, editing::Edit const& edit) const {
+    ParseResult const planned = parse_config(edit.xml, "the new configuration", Standing::counts);
+    if (!planned.spec) return {};
+    require_encrypted_places(pair_, plan_.source, present, *planned.spec);
+    Status const status = pair_.nodes[0]->status();
+    auto const group = std::ranges::find(status.groups, edit.group, &GroupStatus::name);
+    bool const follows_group = running_on_.empty() && group != status.groups.end() && group->owner;
+    return require_closed_ports(pair_, follows_group ? status.nodes[at(*group->owner)].name : plan_.source,
+                                new_ports(present, *planned.spec));
+}
+
 Result<editing::Edit> AdditionCommand::edit(std::string const& xml, Spec const& spec, editing::Addition addition, bool with_files) {
     using Kind = editing::Addition::Kind;
     plan_.command = (addition.kind == Kind::share ? "add share " : "add database ") + addition.subject;
@@ -83,6 +98,7 @@ Result<editing::Edit> AdditionCommand::edit(std::string const& xml, Spec const& 
     plan_.resource = edit->resource;
     plan_.group = edit->group;
     if (auto const placed = check_placement(*edit); !placed) return placed.failure();
+    if (is_root_on_a_node(options_)) edit->notes.append_range(check_privacy(spec, *edit));
     std::ranges::copy(notes_, std::back_inserter(edit->notes));
     std::ranges::copy(changes_of(addition_procedure(plan_)), std::back_inserter(edit->notes));
     return edit;

@@ -22,6 +22,7 @@ public:
 private:
     void inspect_service(editing::Addition& addition);
     Result<Done> check_placement(editing::Edit& edit) const;
+    procedures::Texts check_privacy(Spec const& present, editing::Edit const& edit) const;
     int perform(procedures::Procedure steps, std::function<int()> const& give);
 
     Options const& options_;

@@ -8,6 +8,7 @@
 #include "clusterd/features/data/command/mirrors/mirror_tools.hpp"
 #include "clusterd/features/protect/command/own_command.hpp"
 #include "clusterd/features/protect/command/review.hpp"
+#include "clusterd/features/tunnel/command/encryption_check.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
 #include "clusterd/programs/clusterctl/text/console_reports.hpp"
 #include "config/attributes.hpp"
@@ -122,6 +123,7 @@ void plan_new_mirror(TerminalPair& pair, DaemonPair* daemons, Spec const& spec, 
     VolumeSize const chosen = default_volume_size(pair, choice.place, choice.new_mirror_bytes);
     choice.new_mirror_bytes = chosen.bytes;
     choice.grows = chosen.ceiling != 0;
+    if (daemons == nullptr) require_encryption(pair, spec, {.is_mirror = true});
     std::string link = daemons == nullptr ? link_of_first_volume(spec) : "";
     if (daemons != nullptr) {
         VolumePlan const volume = plan_volume(*daemons, {plan.group, choice.new_mirror_bytes, size.entries, choice.place});

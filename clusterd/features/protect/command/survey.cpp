@@ -5,6 +5,7 @@
 #include "clusterd/diagnosis/failover_verdict.hpp"
 #include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/data_commands.hpp"
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/data/machine/files/model/manifest.hpp"
 #include "clusterd/features/databases/command/adoption_audit.hpp"
 #include "clusterd/features/protect/command/answer_survey.hpp"
@@ -23,6 +24,8 @@
 #include "clusterd/features/protect/machine/observation.hpp"
 #include "clusterd/features/protect/machine/processes.hpp"
 #include "clusterd/features/protect/machine/separations.hpp"
+#include "clusterd/features/standby/command/closed_ports.hpp"
+#include "clusterd/features/tunnel/command/encryption_check.hpp"
 #include "clusterd/platform/machine/packages/package_manager.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
 #include "clusterd/platform/machine/system.hpp"
@@ -418,6 +421,7 @@ private:
         }
         adoption->refusal.clear();
         found_.database_port = adoption->server.port;
+        require_encryption(site_.pair, spec_, {});
         require_adoptable(*adoption, desired, ask, site_.pair.dialog);
         request.root_password = desired.root_password;
         // The adoption checks the rest when the other node has been equipped.
@@ -429,6 +433,7 @@ private:
         audit_adoption(*adoption, desired, ask, {may_come, true, own_command_with("--with", adoption->server.data, false), !rival});
         warnings_ = adoption->warnings;
         reach_ = adoption->reach;
+        database_data_ = adoption->server.data;
         return true;
     }
 
@@ -588,6 +593,34 @@ private:
         return planned_verdict(design);
     }
 
+    // The preview lacks the new database. The ports of a socket unit or a container belong to other processes.
+    void refuse_exposed_ports(Spec const& planned) {
+        NewPorts ports = new_ports(spec_, planned);
+        auto const add_listeners = [&](std::string const& name, auto const& listeners) {
+            for (auto const& [address, port] : listeners)
+                if (!address.starts_with("127.") && address != "::1")
+                    ports.served.ports.push_back(
+                        {group_, name, port, false, !address.contains(':'), address.empty() || address.contains(':')});
+        };
+        for (UnitFacts const& unit : found_.plan.services) add_listeners(unit.name, unit.listeners);
+        for (ContainerFacts const& each : found_.facts.containers)
+            if (!each.is_managed) add_listeners(each.definition.container.name, each.listeners);
+        if (auto const port = parse_integer(found_.database_port);
+            port && !found_.plan.databases.empty() && reach_ != reach_of_nodes)
+            ports.served.ports.push_back({group_, found_.plan.databases.front(), static_cast<int>(*port)});
+        found_.plan.notes.append_range(require_closed_ports(site_.pair, here().name, ports));
+    }
+
+    // The preview has copies in the place of the chosen storage.
+    void refuse_plain_places(Spec const& planned) const {
+        DataPassages passages = new_passages(spec_, planned, *find_group(planned, found_.plan.group));
+        std::erase_if(passages, [](DataPassage const& each) { return each.can_choose_storage; });
+        for (std::string const& path : found_.plan.data)
+            passages.insert(passages.begin(), passage_of_data(spec_, path, found_.storage.name, found_.storage.place));
+        if (!found_.plan.databases.empty()) passages.push_back({database_data_, {}, {database_data_}});
+        require_encrypted_places(site_.pair, here().name, passages);
+    }
+
     void preview_configuration() {
         std::string const& active = site_.active.xml;
         std::string const checked = with_present_ports(active, found_.facts, found_.plan);
@@ -601,6 +634,8 @@ private:
         found_.initial_xml = *extended;
         found_.changes_configuration = *extended != active;
         Spec const planned = parsed_configuration(whole->xml).spec;
+        refuse_exposed_ports(planned);
+        refuse_plain_places(planned);
         found_.surroundings.checks = checks_of(planned, found_.plan);
         found_.surroundings.failover = verdict_sentences(verdict_of_preview(*find_group(planned, found_.plan.group)));
         if (site_.daemons != nullptr && found_.changes_configuration)
@@ -614,7 +649,7 @@ private:
     editing::Addition address_;  // Without a subject, the group keeps its addresses.
     ProtectOptions requested_;
     Texts warnings_;  // About the database.
-    std::string reach_;
+    std::string reach_, database_data_;
     std::map<std::string, std::string> successors_;
 };
 

@@ -20,6 +20,7 @@
 #include "clusterd/features/protect/machine/siblings.hpp"
 #include "clusterd/features/protect/machine/trees.hpp"
 #include "clusterd/features/protect/machine/trust_stores.hpp"
+#include "clusterd/platform/machine/apparmor_profiles.hpp"
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/cron_text.hpp"
 #include "clusterd/platform/machine/profiles.hpp"
@@ -285,6 +286,16 @@ private:
             if (group const* const named = ::getgrnam(name.c_str())) facts_.groups.insert(named->gr_gid);
     }
 
+    void observe_confinement(ServiceDescription const& service) {
+        for (std::string const& path : machine::apparmor_files_of(service.processes)) {
+            facts_.packages.insert("apparmor");
+            if (package_of(path).empty())
+                paths_.add_exactly(path, Clue::configured);
+            else
+                packages_.add_files({path});
+        }
+    }
+
     void observe_unit_files(ServiceDescription const& service, UnitFacts& unit) {
         for (std::string const& path : own_unit_files(service)) paths_.add_exactly(path, Clue::configured);
         for (std::string const& path : service.unit_files) paths_.note(path, true);
@@ -368,6 +379,7 @@ private:
             unit.listeners.emplace_back(each.address, each.port);
         if (unit.name.ends_with(".service")) observe_declarations(unit, service.users);
         observe_processes(service);
+        observe_confinement(service);
         bool is_stateless = false;
         for (Profile const& profile : inventory_.profiles) {
             if (!matches_any(profile.units, unit.name)) continue;

@@ -16,6 +16,7 @@ namespace clusterd {
 std::vector<JobEntry> all_jobs() {
     std::vector<JobEntry> all;
     all.push_back({"files", run_files_job});
+    all.push_back({"former-files", run_former_files_job});
     all.push_back({"copies", copying::run_copies_job});
     all.push_back({"accounts", accounts::run_accounts_job});
     all.push_back({"access", access_job::run});

@@ -79,6 +79,7 @@ void add_globals(CLI::App& app, Options& options) {
         ->capture_default_str()
         ->type_name("DURATION");
     app.add_flag("--no-wait", options.no_wait, "Submit the command without waiting for the result");
+    app.add_flag("--allow-unencrypted", options.allows_unencrypted, "Copy data from an encrypted disk to one that is not");
     app.add_option("--reason", options.reason, "A comment that is recorded with the command in the event history")->type_name("TEXT");
     app.set_version_flag("--version", version_line());
 }

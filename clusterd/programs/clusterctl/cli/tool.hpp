@@ -28,6 +28,7 @@ struct Options {
     std::string remote;  // counts instead, where no socket was named
     bool json = false;
     bool no_wait = false;
+    bool allows_unencrypted = false;  // data may be copied from an encrypted disk to a plain one
     bool silent = false;  // of a verb that gives commands for another one's sake
     std::string reason;  // for the record of commands
     ClientFiles files;

@@ -1,6 +1,7 @@
 // `apply FILE`, `edit`, `confirm`, and of `plan` what is about a file: another configuration, compared with the one that counts, agreed to, and given to the daemon.
 //
 // The command names the configuration that the operator's eyes were on: where it was changed meanwhile it is refused.
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
@@ -68,6 +69,15 @@ struct How {
     enum class Source : std::uint8_t { command, editor, file, revision } source = Source::command;
 };
 
+// An operator, and the console, see REDACTED in place of each secret.
+CheckedFile checked_file_with_secrets(Options const& options, std::string const& path) {
+    CheckedFile file = checked_file(path);
+    if (!file.xml.contains(redaction_mark)) return file;
+    auto whole = with_secrets_of(Daemon(options.socket).get("/v1/config"), file.xml);
+    if (!whole) throw Stop{exit_refused, "refused: " + whole.error()};
+    return *whole == file.xml ? file : checked_text(std::move(*whole), path);
+}
+
 CheckedFile kept_revision(Options const& options, std::uint64_t number) {
     Daemon daemon(options.socket);
     CheckedFile file;
@@ -119,6 +129,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
     if (auto const objection = objection_to_omission(counts.spec, file.spec, file.xml)) throw Stop{exit_refused, "refused: " + *objection};
     advise_renumbering(options, counts.spec, file.spec);
+    if (is_written_by_hand) require_encrypted_places(options, counts.spec, file.spec);
     bool const asks = !how.yes && user_can_answer();  // A script has agreed by calling the command.
     // Whoever names the active revision has seen it.
     std::string const undone = is_written_by_hand && !how.only_over ? warn_about_unseen_changes(options, counts.xml, written) : "";
@@ -215,12 +226,12 @@ int edit(Options const& options, How how) {
 }  // namespace
 
 int plan_apply(Options const& options, std::string const& path) {
-    CheckedFile file = checked_file(path);
+    CheckedFile file = checked_file_with_secrets(options, path);
     Counts const counts = what_counts(options);
-    if (counts.xml.find(redaction_mark) != std::string::npos) {  // A read-only user: compare like with like.
+    if (counts.xml.find(redaction_mark) != std::string::npos) {  // Not root: compare like with like.
         auto redacted = parse_config(Redactor().configuration(file.xml), path, Standing::counts);
         if (redacted.spec) static_cast<Configuration&>(file) = {std::move(*redacted.spec), std::move(redacted.telling)};
-        std::fputs("clusterctl: warning: secrets are hidden from read-only users, so a changed secret is not shown\n", stderr);
+        std::fputs("clusterctl: warning: only root sees secrets, so a changed secret is not shown\n", stderr);
     }
     Preflight const preflight = preview_on_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec});
     std::printf("%s\n", options.json ? with_preflight(change_json(counts, file), preflight).text().c_str()
@@ -285,7 +296,7 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
             std::string const shown_as = asked->path.empty() ? fmt::format("revision {}", *asked->revision) : asked->path;
             How how = asked->how();
             how.source = asked->path.empty() ? How::Source::revision : How::Source::file;
-            return apply_checked(options, asked->path.empty() ? kept_revision(options, *asked->revision) : checked_file(asked->path), shown_as, how);
+            return apply_checked(options, asked->path.empty() ? kept_revision(options, *asked->revision) : checked_file_with_secrets(options, asked->path), shown_as, how);
         };
     });
 

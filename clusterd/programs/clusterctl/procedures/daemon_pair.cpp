@@ -14,6 +14,8 @@
 #include "clusterd/features/data/model/messages/growth.hpp"
 #include "clusterd/features/data/model/messages/shared_disks.hpp"
 #include "clusterd/features/databases/command/commands.hpp"
+#include "clusterd/features/standby/model/messages/firewall_trial.hpp"
+#include "clusterd/features/tunnel/model/messages/tunnel_messages.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/actions/answers.hpp"
@@ -48,6 +50,8 @@ void offer_node_actions(Performer& performer, NodeDuties const& duties) {
         [duties](PackedAction const& action) { return duties.perform_long(action, false); });
     performer.delegate<RetireData, StartReleasedUnit, ReleaseContainers>(
         [duties](PackedAction const& action) { return duties.perform_long(action, true); });
+    performer.delegate<DescribeFirewall, TryFirewall, InspectTunnel, FindEncryption>(
+        [duties](PackedAction const& action) { return reply_or_stop(duties.send("data/ask", pack(action), false), duties.node); });
     offer_database_actions(performer, duties);
     offer_mirror_actions(performer, duties);
 }

@@ -4,6 +4,8 @@
 #include "clusterd/features/data/model/messages/mirrors.hpp"
 #include "clusterd/features/databases/machine/steps.hpp"
 #include "clusterd/features/protect/command/offer.hpp"
+#include "clusterd/features/standby/model/messages/firewall_trial.hpp"
+#include "clusterd/features/tunnel/model/messages/tunnel_messages.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/programs/clusterctl/procedures/channel.hpp"
 #include "clusterd/wire/actions/answers.hpp"
@@ -49,7 +51,7 @@ MirrorReply ask_mirror_job(MirrorRequest const& request) {
 void offer_job_actions(procedures::Performer& performer) {
     using namespace procedures;
     performer.delegate<LookAtData, MeasureData, InspectDataTarget, PreviewRequirements, AskServices, DescribeParts, FindOffers,
-                       FindBackups, PreviewContainers>(
+                       FindBackups, PreviewContainers, DescribeFirewall, TryFirewall, InspectTunnel, FindEncryption>(
         [](PackedAction const& action) { return reply_or_stop(answer_of_job("data", pack(action))); });
     performer.offer<ReadMirror>([](auto const& given) { return ask_mirror_job({MirrorStep::look, {.name = given.mirror}}); });
     performer.offer<InspectMirrorRoom>([](auto const& given) { ask_mirror_job({MirrorStep::inspect_room, given.record}); });

@@ -41,6 +41,7 @@ constexpr std::array action_routes{
     ActionRoute{"procedure", "perform", order_procedure_action, "procedure", ActionTurn::queued, std::chrono::minutes(9)},
     ActionRoute{"data", "perform", order_data_action, "data", ActionTurn::newest, std::chrono::hours(24 * 7)},
     ActionRoute{"data", "look", order_data_look, "data", ActionTurn::at_once, data_look_patience},
+    ActionRoute{"data", "ask", order_data_question, "data", ActionTurn::at_once, std::chrono::minutes(1)},
     ActionRoute{"adoption", "step", order_database_step, "adoption", ActionTurn::at_once, std::chrono::minutes(9)}};
 
 DutyRequest find_procedures_request() {

@@ -4,6 +4,8 @@ cause no denial."""
 import json
 import re
 
+import pytest
+
 from harness.output import announce
 from harness.probe import expect
 from harness.protect_steps import audit, await_all_well, install, move, protect, store
@@ -34,6 +36,7 @@ profile mosquitto /usr/sbin/mosquitto {
 IMAGE = "tar -C /usr -c bin/busybox | podman import - localhost/box:1"
 CONTAINER = """<group name="box" preferred="alpha"><container name="box-server" engine="podman" image="localhost/box:1"
   stop-timeout="1s" options="--network none" command="/bin/busybox sleep 1000000" online-timeout="3min"/></group>"""
+OWN_PROFILE = "/etc/apparmor.d/usr.sbin.mosquitto"
 LOCAL_RULES, EXTRA = "/etc/apparmor.d/local/usr.sbin.named", "/srv/dns/extra.conf"
 
 
@@ -80,10 +83,10 @@ class Story:
         wait_for("the trials", have_passed, limit=180, every=10)
 
     def machines(self):
-        """beta lacks the package bind9, so `protect` must install it, and its profile must then be loaded."""
+        """beta lacks the package bind9, and the profile for Mosquitto. `protect` must bring both, and load their profiles."""
         self.beta.systemctl("disable", "mosquitto")
+        self.alpha.write(OWN_PROFILE, MOSQUITTO_PROFILE)
         for node in self.pair.both:
-            node.write("/etc/apparmor.d/usr.sbin.mosquitto", MOSQUITTO_PROFILE)
             node.memory = "1536M"
         self.pair.install_and_boot()
         for app in self.apps:
@@ -139,6 +142,26 @@ class Story:
         allow(self.beta)
         self.expect_passed_trials()
         self.expect_calm()
+
+
+@pytest.mark.pair(release="bare", on_alpha=(), installed=("apparmor", "mosquitto"))
+def test_own_profile(pair):
+    """The administrator's profile, and a later rule in it, confine the server on the other node too."""
+    alpha, beta = pair.both
+    mosquitto = Mosquitto(pair, "10.0.0.101")
+    beta.systemctl("disable", "mosquitto")
+    alpha.write(OWN_PROFILE, MOSQUITTO_PROFILE)
+    pair.install_and_boot()
+    install(mosquitto)
+    pair.setup()
+    assert OWN_PROFILE in protect(mosquitto, "--storage", "copy", "--yes", "--no-test")
+    mosquitto.address = mosquitto.service_address
+    move(mosquitto, beta)
+    audit(mosquitto)
+    expect_confined(beta, "mosquitto", "mosquitto")
+    beta.sh(f"echo 'profile later {{\n}}' >>{OWN_PROFILE}")
+    loaded = "cat /sys/kernel/security/apparmor/profiles"
+    wait_for("alpha to load the change", lambda: "later (enforce)" in alpha.sh(loaded), 120, 2)
 
 
 def test_confined_servers(pair):

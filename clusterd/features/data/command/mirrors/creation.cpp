@@ -6,8 +6,10 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/features/data/command/backup_plan.hpp"
 #include "clusterd/features/data/command/disks/disk_commands.hpp"
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_tools.hpp"
+#include "clusterd/features/tunnel/command/encryption_check.hpp"
 #include "clusterd/operations/procedures/configuration_steps.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/programs/clusterctl/text/verdict_text.hpp"
@@ -53,6 +55,8 @@ public:
         for (NodeIndex const node : {self_, other(self_)}) inspect(node);
         if (std::max(disks_[0].sector_bytes, disks_[1].sector_bytes) != small_sector_bytes) record_.sector_bytes.reset();
         check_contents();
+        if (requested_.volume_bytes == 0)
+            require_encrypted_places(pair_, survey_.name(self_), {{record_.disk, {}, {record_.peer_disk}}});
         if (requested_.quota) require_quotas(pair_, type_);
         choose_size();
         write_configuration();
@@ -112,7 +116,9 @@ private:
         auto const& nodes = survey_.active.spec.nodes;
         for (std::size_t index = 0; index < nodes[0].links.size(); ++index) {
             record_.link = {nodes[at(self_)].links.at(index).address, nodes[at(other(self_))].links.at(index).address};
-            if (requested_.link.empty() || requested_.link == record_.link.own || requested_.link == record_.link.peer) return;
+            if (requested_.link.empty() || requested_.link == record_.link.own || requested_.link == record_.link.peer)
+                return require_encryption(pair_, survey_.active.spec,
+                                          {.link = static_cast<std::uint16_t>(index), .is_mirror = true});
         }
         throw mirror_refusal(requested_.link + " is not the address of a link. 'clusterctl show config' lists the links");
     }
@@ -332,7 +338,7 @@ std::string plain_mount_point(std::string const& path) {
 }
 
 std::string mirror_link_text(MirrorRecord const& record) {
-    return fmt::format("DRBD uses TCP port {} between {} and {}, encrypted if both kernels have WireGuard.", record.port,
+    return fmt::format("DRBD uses TCP port {} between {} and {}, encrypted unless that link is private.", record.port,
                        record.link.own, record.link.peer);
 }
 

@@ -1,4 +1,5 @@
 // `clusterctl mirror restore`: gives a node its half of a mirror back, from the other node's record. It never chooses a source.
+#include "clusterd/features/data/command/encrypted_places.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_commands.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_survey.hpp"
 #include "clusterd/features/data/command/mirrors/mirror_tools.hpp"
@@ -56,6 +57,7 @@ public:
         } else {
             check_survivor();
             check_new_disk(disk, described);
+            require_encrypted_places(pair_, survey_.name(other(target_)), {{survivor().record->disk, {}, {record.disk}}});
             pair_.say(fmt::format("{}. It {}receives a copy of the mirror {} from {}.", described,
                                   disk.contents.empty() ? "" : "is ERASED, and ", name_, survey_.name(other(target_))));
         }

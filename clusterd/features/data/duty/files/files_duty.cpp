@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <algorithm>
 #include <map>
 #include <set>
@@ -47,6 +48,7 @@ public:
         if (config_ != context_.node.config()) configure();
         if (!post_.has_peer()) handovers_.peer_lost();
         DecisionPtr const decision = context_.node.decision();
+        if (decision && decision->config == config_ && decision->unconfirmed.until_wall_ms == 0) remove_former_keys();
         if (!job_ || !decision) return;
         JobRoles roles{.session = post_.has_peer() ? session_ : 0};
         for (SetSetup const& set : sets_) {
@@ -164,6 +166,14 @@ private:
         std::erase_if(findings_, [this](auto const& each) { return find_set(each.first) == nullptr; });
         report();
         start_job();
+    }
+
+    // A change that may still be rolled back removes nothing.
+    void remove_former_keys() {
+        std::string const& state = context_.paths.state_dir;
+        if (std::exchange(tidied_, sets_) == sets_ || ::access((state + "/files").c_str(), F_OK) != 0) return;
+        tidying_ = context_.jobs.run("former-files", json_of(JobSetup{.state_directory = state, .sets = sets_}), seconds(60),
+                                     [this](auto const&) { tidying_.reset(); });
     }
 
     void end_job() {
@@ -287,7 +297,8 @@ private:
     ConfigPtr config_;
     std::set<std::string> offered_, seeded_;
     std::vector<SetSetup> sets_;
-    std::unique_ptr<Job> job_;
+    std::unique_ptr<Job> job_, tidying_;
+    std::optional<std::vector<SetSetup>> tidied_;
     std::optional<JobRoles> roles_;
     std::int64_t session_ = 1, last_id_ = 0;
     std::map<std::int64_t, DutyReply> replies_;

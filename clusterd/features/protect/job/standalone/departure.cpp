@@ -101,7 +101,9 @@ void block_rejoining() {
 void open_gate() {
     (void)mirrors::try_tool(
         {"sh", "-c", "nft list tables | grep -E ' clusterd_[01](_ports|_relay|_udp|_tunnel)?$' | xargs -r -L 1 nft delete"});
-    (void)mirrors::try_tool({"sh", "-c", "ip -4 rule flush table 7784; ip -6 rule flush table 7784; ip link delete clusterd0"});
+    (void)mirrors::try_tool({"sh", "-c",
+                             "ip -4 rule flush table 7784; ip -6 rule flush table 7784; "
+                             "! grep -qs DEVTYPE=wireguard /sys/class/net/clusterd0/uevent || ip link delete clusterd0"});
 }
 
 void unblock_units(GroupSpec const& group) {

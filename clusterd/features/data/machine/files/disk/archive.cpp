@@ -1,6 +1,7 @@
 #include "clusterd/features/data/machine/files/disk/archive.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/features/data/machine/files/model/pem.hpp"
 #include "clusterd/platform/os/files.hpp"
 
 #include <fmt/format.h>
@@ -37,6 +38,10 @@ Entry read_and_hash(int fd, std::string const& shown, std::function<void(std::st
 }
 
 }  // namespace
+
+std::string archive_path(std::string const& state_directory, std::string const& set_path) {
+    return fmt::format("{}/files/{:.100}-{:.16}", state_directory, name_of(set_path), hex_text(hash_of(set_path)));
+}
 
 Archive::Archive(std::string path, Disk& disk) : path_(std::move(path)), disk_(disk) {
     for (std::string const& folder : {parent_of(path_), path_}) {
@@ -91,6 +96,12 @@ void Archive::keep_only(std::set<Hash> const& needed) {
     std::erase_if(durable_, [&](Hash const& content) {
         return !needed.contains(content) && disk_.remove(directory_.get(), hex_text(content), path_);
     });
+}
+
+void Archive::remove_private_keys() {
+    std::set<Hash> others = durable_;
+    std::erase_if(others, [this](Hash const& content) { return read(content, 0, largest_pem).contains(" PRIVATE KEY-----"); });
+    keep_only(others);
 }
 
 void Archive::add(int fd, Entry& entry, std::string const& shown) {

@@ -8,6 +8,9 @@
 
 namespace clusterd::files {
 
+// The folder of the set with this path.
+std::string archive_path(std::string const& state_directory, std::string const& set_path);
+
 class Archive {
 public:
     // Waits until no other process uses the folder.
@@ -19,6 +22,8 @@ public:
     void save(Ledger const& ledger);
     void make_contents_durable();
     void keep_only(std::set<Hash> const& needed);
+    // Removes the contents that have a private key in PEM format.
+    void remove_private_keys();
 
     bool has(Hash const& content) const { return durable_.contains(content) || added_.contains(content); }
     // Stores an open file's content, and sets the entry's hash and size.

@@ -113,6 +113,10 @@ bool reload_unit_definitions() {
     return !systemctl::is_available() || systemctl::run({"daemon-reload"}, file_program_timeout).code == 0;
 }
 
+bool reload_apparmor() {
+    return !systemctl::is_available() || systemctl::run({"reload-or-restart", "apparmor.service"}, file_program_timeout).code == 0;
+}
+
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents) {
     auto const before = os::memory_file("before", contents[0]), after = os::memory_file("after", contents[1]);
     if (!before || !after) return "The contents differ.\n";

@@ -16,8 +16,9 @@ Paths packaged_files(std::string const& root, Paths const& paths);
 std::string reload_unit(std::string const& unit, std::string& invocation);
 // Whether systemd needs a reload to see a change of this file.
 bool defines_unit(std::string const& path);
-// Also true on a machine without systemd.
+// Both are also true on a machine without systemd.
 bool reload_unit_definitions();
+bool reload_apparmor();
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents);
 
 }  // namespace clusterd::files

@@ -5,6 +5,8 @@
 #include "clusterd/features/data/machine/files/running/commands.hpp"
 #include "clusterd/features/data/machine/files/running/findings.hpp"
 #include "clusterd/features/data/machine/files/running/programs.hpp"
+#include "clusterd/platform/machine/apparmor_profiles.hpp"
+#include "config/file_sets.hpp"
 
 #include <fmt/format.h>
 
@@ -36,8 +38,7 @@ SetKeeper::SetKeeper(JobSetup const& job, SetSetup const& setup, Admission& admi
       key_(hash_of(packed(setup.path) + packed(setup.group) + packed(setup.exclude))),
       nodes_{job.nodes.at(0), job.nodes.at(1)},
       self_(job.is_first_node ? 0 : 1),
-      archive_path_(
-          fmt::format("{}/files/{:.100}-{:.16}", job.state_directory, name_of(setup.path), hex_text(hash_of(setup.path)))),
+      archive_path_(archive_path(job.state_directory, setup.path)),
       reload_unit_(setup.reload_unit),
       reloads_(setup.reloads),
       validator_(job, setup),
@@ -83,6 +84,7 @@ Replica& SetKeeper::replica() {
     hooks.placed = [this](Changes const& changes) {
         if (std::ranges::any_of(changes, [this](auto const& each) { return defines_unit(joined(set_.files.path, each.first)); }))
             systemd_is_current_ = reload_unit_definitions();
+        if (lies_within(set_.files.path, machine::apparmor_directory)) apparmor_is_current_ = reload_apparmor();
     };
     hooks.written = [this](Changes const& changes, std::string const& origin) {
         note(NoteKind::event, fmt::format("{}: {}", changes_in_words(set_.files.path, changes), origin));
@@ -263,7 +265,9 @@ void SetKeeper::validate_alone() {
 void SetKeeper::reload() {
     if (!systemd_is_current_) systemd_is_current_ = reload_unit_definitions();
     reload_error_ = systemd_is_current_ ? "" : "'systemctl daemon-reload' failed; run it there to see why";
-    if (reloads_ && systemd_is_current_) {
+    if (!apparmor_is_current_) apparmor_is_current_ = reload_apparmor();
+    if (!apparmor_is_current_) reload_error_ = "'systemctl reload apparmor' failed; run it there to see why";
+    if (reloads_ && reload_error_.empty()) {
         if (situation_->owner && !set_.files.validate.empty()) reload_error_ = validator_.run().why;
         if (reload_error_.empty() && reload_unit_.empty()) note(NoteKind::reload);
         if (reload_error_.empty() && !reload_unit_.empty()) reload_error_ = reload_unit(reload_unit_, reloaded_invocation_);

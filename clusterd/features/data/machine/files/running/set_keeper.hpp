@@ -83,7 +83,7 @@ private:
     bool delivery_is_seen_ = false;         // The next comparison to end includes these changes.
 
     std::string error_, interruption_, reload_error_, reloaded_invocation_;
-    bool systemd_is_current_ = true;
+    bool systemd_is_current_ = true, apparmor_is_current_ = true;
     std::vector<Finding> compared_;
     std::optional<std::vector<Finding>> published_;
     Rejection rejection_;
