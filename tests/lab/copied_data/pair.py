@@ -92,7 +92,8 @@ class StoresPair:
         prepare_stores(node)
 
     def __enter__(self):
-        self.lab.write_config(cluster_xml(self.resources))
+        xml = cluster_xml(self.resources)
+        self.lab.write_config(config.with_private_links(xml) if "<redis " in xml else xml)
         self.lab.prepare_cluster()
         for node in self.nodes:
             self.prepare(node)

@@ -241,11 +241,13 @@ class Pair(contextlib.ExitStack):
         # Some scenarios begin with a release that has no `--service none`.
         if not {"--service", "--protect", "--database"} & set(arguments) and "--no-protect" in self.alpha.sh("clusterctl setup -h"):
             arguments += ("--service", "none")
-        if self._needs_private_links():
-            ends = (self.alpha.address, direct_address(self.alpha))[:len(self.alpha.switches)]
-            arguments += tuple(f"--private-link={each}" for each in ends)
         return self.alpha.clusterctl("setup", "--peer", self.beta.address, "--address", address, *votes.prepare(self),
-                                     "--timing", self.kind.timing, "--no-test", "--yes", *arguments)
+                                     "--timing", self.kind.timing, "--no-test", "--yes", *arguments, *self.private_links().split())
+
+    def private_links(self):
+        """The options of `setup` that machines without WireGuard need."""
+        ends = (self.alpha.address, direct_address(self.alpha))[:len(self.alpha.switches)] if self._needs_private_links() else ()
+        return " ".join(f"--private-link={each}" for each in ends)
 
     def _needs_private_links(self):
         return not self.alpha.has_wireguard and "--private-link" in self.alpha.sh("clusterctl setup -h")

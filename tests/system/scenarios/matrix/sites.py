@@ -44,7 +44,7 @@ class Site:
         patiently("the application", lambda: request("files/0", alpha.address))
         self.pair.flush()
         return alpha.clusterctl(f"setup --peer {self.pair.beta.address} --address {SERVICE} --witness {self.vote.address} "
-                                f"--protect notes --timing {self.permit_s}s --no-test --yes {options}")
+                                f"--protect notes --timing {self.permit_s}s --no-test --yes {options} {self.pair.private_links()}")
 
     def new_machine(self, name):
         """It takes a lost node's place, and has only clusterd."""

@@ -113,8 +113,8 @@ def test_replaced_node(pair):
         # The first synchronisation must last until the test has seen it.
         node.sh("echo 'common { disk { c-max-rate 1M; } }' >>/etc/drbd.d/global_common.conf")
     pair.install_and_boot()
-    with_join(alpha, f"setup --peer {beta.address} --address 10.0.0.99 --group first --quorum-disk {QUORUM} --timing 20s --no-test",
-              beta)
+    with_join(alpha, f"setup --peer {beta.address} --address 10.0.0.99 --group first --quorum-disk {QUORUM} --timing 20s --no-test "
+              + pair.private_links(), beta)
     alpha.clusterctl("remove first")
     refuse_and_undo(pair)
     keep_and_release(pair)
