@@ -153,6 +153,7 @@ def tunnel_is_awaited(run):
         await_finding(pair, run.beta, "db cannot replicate, because beta has no encrypted tunnel: its kernel has no WireGuard")
         pair.wait_for_write()
         run.expect(REDIS not in tap.clear, "the replica has connected in clear text")
+        run.expect("uses the encrypted tunnel" not in run.beta.ctl("events").stdout, "an event claims a tunnel")
         declare_private(pair)
         pair.settle()
         pair.wait("the finding to end", lambda: not findings_of(run.beta, "tunnel-failing") + findings_of(run.beta, "clear-text"))

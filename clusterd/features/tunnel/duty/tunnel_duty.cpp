@@ -214,11 +214,12 @@ private:
 
     void record(TunnelState const& before) {
         procedures::Texts carried;
+        char const* const verb = own_.device == TunnelDevice::missing ? "waits for" : "uses";
         for (ReplicationFlow const& flow : own_.flows) {
             if (!std::ranges::contains(own_.encrypted, flow.port)) continue;
             if (flow.is_mirror && own_.device == TunnelDevice::kernel) carried.push_back(flow.resource);
             if (!std::ranges::contains(before.encrypted, flow.port))
-                note(fmt::format("the replication of {} on TCP port {} uses the encrypted tunnel", flow.resource, flow.port));
+                note(fmt::format("the replication of {} on TCP port {} {} the encrypted tunnel", flow.resource, flow.port, verb));
         }
         if (std::exchange(carried_mirrors_, carried) != carried)
             post_.ask(context_.self, {"mirror", "carried", pack(carried)}, longest_wait_for_tunnel, [](auto const&) {});
