@@ -204,8 +204,10 @@ class KernelMachine(Machine):
             if entry.get("SYSLOG_IDENTIFIER") == "clusterd" or entry.get("UNIT") == "clusterd.service")))
 
     def mounted_shared_disks(self):
-        """The writable mount points of mirrors and of all further disks, except those that `at_boot` has mounted."""
-        own, places = ("/dev/root", "/dev/loop", self.emulator.disk_prefix + "a"), set()
+        """The writable mount points of mirrors and of all further disks, except those that `at_boot` has mounted.
+
+        A scenario gives a mapping of a node's own disk a name that begins with "own-"."""
+        own, places = ("/dev/root", "/dev/loop", "/dev/mapper/own-", self.emulator.disk_prefix + "a"), set()
         for action, place, number, options, source in (line.split(" ") for line in self._reported("mounts") if line):
             places.discard(place)
             if action != "umount" and options.startswith("rw") and not number.startswith("0:") and not source.startswith(own):

@@ -14,8 +14,8 @@ def encrypt(node, device, name):
 
 
 def mount_vault(node):
-    encrypt(node, SPARE, "vault")
-    node.sh("mkfs.ext4 -q /dev/mapper/vault; mkdir /var/vault; mount /dev/mapper/vault /var/vault; mkdir /var/vault/mirrors")
+    encrypt(node, SPARE, "own-vault")
+    node.sh("mkfs.ext4 -q /dev/mapper/own-vault; mount --mkdir /dev/mapper/own-vault /var/vault; mkdir /var/vault/mirrors")
 
 
 def refusal(node, command):
