@@ -11,7 +11,8 @@ SAMPLES_FROM, SAMPLES_FROM6 = f"{SERVICE_NET}.200", f"{SERVICE_NET6}:200"
 CLIENT_HOST = 9
 WITNESS = f"http://{SERVICE_NET}.{CLIENT_HOST}:7781/lab"
 # For scenarios that do not measure time: with these timings, a short stall of the machine does not split the pair.
-PATIENT = {"permit": "3s", "suspect": "1s"}
+PATIENT_PERMIT_S = 3
+PATIENT = {"permit": f"{PATIENT_PERMIT_S}s", "suspect": "1s"}
 
 
 def quorum_of(disk):

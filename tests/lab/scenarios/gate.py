@@ -152,7 +152,7 @@ def renewed(node, old):
     wait_for(f"{node.name}'s new worker", look)
 
 
-@scenario()
+@scenario(**config.PATIENT)
 def worker_killed_at_random(run):
     """kill -9 of a worker at 21 random moments, three in a row on one node and then on the other (the guard lets one that dies again and
     again wait longer and longer, so each node gets a rest): no request is lost, no second owner."""
@@ -168,7 +168,7 @@ def worker_killed_at_random(run):
                 at_a_random_moment(moments)
                 renewed(node, node.kill_worker().pid)
             rested[node.name] = boot_ms() + QUICK_MS
-        probe.hold(PERMIT_MS / 1000)
+        probe.hold(config.PATIENT_PERMIT_S + 1)
         run.settled("alpha")
         run.judge(probe, lost=0, only_by="alpha")
 

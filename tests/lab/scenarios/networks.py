@@ -242,7 +242,7 @@ def only_address_on_the_uplink(run):
     move_edge_back(run)
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def stray_address_is_removed(run):
     """The floating address is added by hand on the standby, also during maintenance: it is removed and reported, and the client
     loses nothing. The owner keeps an address that is added by hand during maintenance, and a new worker keeps the address

@@ -61,7 +61,7 @@ def frozen_active_node(run):
         run.silent_from(probe, run.alpha, when)
 
 
-@scenario()
+@scenario(**config.PATIENT)
 def worker_killed(run):
     """kill -9 of the worker: the next one goes on as the same incarnation, and no request is lost."""
     run.start_both()
@@ -74,12 +74,12 @@ def worker_killed(run):
             old = run.alpha.kill_worker()
             wait_for("a new worker", lambda: run.alpha.the("clusterd-worker").pid != old.pid)
             run.settled("alpha")
-        probe.hold(2 * PERMIT_MS / 1000)
+        probe.hold(config.PATIENT_PERMIT_S + 1)
         run.expect(incarnation() == before, "the new worker has another incarnation")
         run.judge(probe, lost=0, only_by="alpha")
 
 
-@scenario(disk="loop")
+@scenario(disk="loop", **config.PATIENT)
 def worker_replaced_while_the_disk_hangs(run):
     """The quorum disk hangs so that who waits for it can't be killed. Each node's worker is killed, then replaced by a reload: the next one is joined at once, no request
     is lost, and the disk is used again when it answers."""
@@ -96,14 +96,14 @@ def worker_replaced_while_the_disk_hangs(run):
                 replace()
                 wait_for(f"another worker on {node.name}", lambda: any(each.pid != old.pid for each in node.processes("clusterd-worker")), limit=20)
                 wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta), limit=20)
-        probe.hold(2 * PERMIT_MS / 1000)
+        probe.hold(config.PATIENT_PERMIT_S + 1)
         run.lab.heal()
         wait_for("the disk to be used again", lambda: quorum("ok"), limit=60)
         run.settled("alpha")
         run.judge(probe, lost=0, only_by="alpha")
 
 
-@scenario(disk="loop")
+@scenario(disk="loop", **config.PATIENT)
 def stopped_while_the_disk_hangs(run):
     """SIGTERM to the standby while the quorum disk hangs: it leaves and ends, and starts again, though the disk still hangs."""
     run.start_both()
@@ -203,7 +203,7 @@ def standby_restarted(run):
         run.judge(probe, lost=0, only_by="alpha")
 
 
-@scenario()
+@scenario(**config.PATIENT)
 def reloaded(run):
     """SIGHUP (reload, package upgrade) on the active node: a new worker, the same guard, no lost request."""
     run.start_both()

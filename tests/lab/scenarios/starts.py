@@ -211,7 +211,7 @@ def joins_with_another_configuration(run):
     run.settled("beta")
 
 
-@scenario()
+@scenario(**config.PATIENT)
 def upgraded_one_by_one(run):
     """SIGHUP, as a package's upgrade sends it, to one node after the other while the service runs: new workers under the same guards, and no
     request lost."""
@@ -227,5 +227,5 @@ def upgraded_one_by_one(run):
                 return node.the("clusterd-worker").pid != worker
             wait_for(f"{node.name}'s new worker", renewed)
             run.settled("alpha")
-        probe.hold(2 * PERMIT_MS / 1000)
+        probe.hold(config.PATIENT_PERMIT_S + 1)
         run.judge(probe, lost=0, only_by="alpha")
