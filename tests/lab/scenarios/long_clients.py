@@ -66,6 +66,18 @@ def firewall_of_the_standby(run):
 
 
 @patient_scenario()
+def unplugged_standby_blames_no_firewall(run):
+    """The standby's own cable is pulled. That is no finding about the service or either firewall."""
+    run.start_both()
+    shown(run, {WEB: WELL})
+    run.beta.plug(0, False)
+    stays_quiet(run, LONGER_THAN_DETECTION)
+    shown(run, {WEB: "untested untested"})
+    run.beta.plug(0)
+    shown(run, {WEB: WELL})
+
+
+@patient_scenario()
 def checks_on_localhost(run):
     """A server whose check names the loopback address is tested on the floating address, as is a name server without a check.
     A back end on the loopback address, a closed port for administrators and a page for local callers raise no warning."""

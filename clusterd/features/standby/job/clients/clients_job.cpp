@@ -167,8 +167,15 @@ void look_as_owner(Survey& survey, PortProber& prober) {
 }
 
 void visit_as_standby(Survey& survey, PortProber& prober) {
-    prepare_probes(survey, OwnAddresses(survey.network.floating), &Port::standby_address, prober);
+    OwnAddresses const own(survey.network.floating);
+    prepare_probes(survey, own, &Port::standby_address, prober);
     probe_along(paths_of_standby, survey, prober);
+    // A standby whose own cable is out learns nothing about the owner, or about either firewall.
+    for (Port& port : survey.ports) {
+        if (port.address.empty() || !own.has_no_carrier_beside(port.address)) continue;
+        port.to_floating = port.to_owner = {};
+        port.standby_address.clear();
+    }
     Instant const end = boot_now() + time_for_requests;
     for (Port& port : survey.ports) {
         bool const may_answer = port.to_floating.response == (port.udp ? Response::none : Response::open);

@@ -213,6 +213,11 @@ std::optional<net::AddressOnLink> OwnAddresses::beside(std::string const& addres
     return best;
 }
 
+bool OwnAddresses::has_no_carrier_beside(std::string const& address) const {
+    auto const found = beside(address);
+    return found && !has_carrier(found->link);
+}
+
 void examine_network(Network& network, OwnAddresses const& own) {
     list_own_addresses(network, own);
     AddressesOnLinks used;

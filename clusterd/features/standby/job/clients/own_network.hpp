@@ -13,6 +13,7 @@ public:
     std::optional<net::AddressOnLink> find(std::string const& address) const;
     // The address, not a floating one, in whose subnet `address` lies.
     std::optional<net::AddressOnLink> beside(std::string const& address) const;
+    bool has_no_carrier_beside(std::string const& address) const;
     std::vector<net::AddressOnLink> const& permanent() const { return permanent_; }
 
 private:
