@@ -30,6 +30,9 @@ void TunnelKeeper::finish(TunnelOrder const& order, Result<std::string> const& l
     // WireGuard follows the peer's packets, so those that were still on the old link may have undone the change.
     bool const has_moved = done_ && !done_->links.empty() && done_->carrier != order.carrier;
     bool const has_failed = !report.error.empty();
+    // A repetition that a busy machine has not finished says nothing about the tunnel, which is in the kernel.
+    bool const is_no_news = !answer && has_worked_ && done_ == order;
+    has_worked_ = is_no_news || !has_failed;
     done_ = order;
     if (order.links.empty())
         task_.set_interval({});
@@ -38,7 +41,7 @@ void TunnelKeeper::finish(TunnelOrder const& order, Result<std::string> const& l
     else
         task_.set_interval(std::chrono::minutes(has_failed ? 10 : 1));
     task_.finish();
-    reported_(report);
+    if (!is_no_news) reported_(report);
     job_.reset();
 }
 

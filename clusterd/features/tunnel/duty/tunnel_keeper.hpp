@@ -26,6 +26,7 @@ private:
     Reported reported_;
     procedures::TunnelOrder wanted_;
     std::optional<procedures::TunnelOrder> done_;
+    bool has_worked_ = false;  // For that order.
     ScheduledTask task_;
     std::unique_ptr<Job> job_;
 };
