@@ -4,6 +4,7 @@
 #include "config/import/pacemaker_cluster.hpp"
 #include "config/import/pacemaker_syntax.hpp"
 #include "config/import/pasted_text.hpp"
+#include "config/import/repeated_sets.hpp"
 #include "config/text/characters.hpp"
 #include "config/text/spelling.hpp"
 #include "config/text/values.hpp"
@@ -141,6 +142,7 @@ void PacemakerCluster::add_settings(Statement& owner, std::string_view kind, Set
 }
 
 void PacemakerCluster::read_properties() {
+    merge_repeated_sets(root_);
     for (Statement& owner : root_.children)
         for (Statement& set : owner.children)
             if (is_one_of(set.keyword, "instance_attributes meta_attributes")) sets_by_id_.emplace(set.word(), &set);

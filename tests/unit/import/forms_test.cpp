@@ -56,6 +56,16 @@ TEST(ImportForms, AScriptMayFeedCrm) {
     expect_same("#!/bin/sh\ncat <<'END' | crm configure\n" + crm + "primitive z Dummy\nEND\ncrm configure delete z", crm);
 }
 
+TEST(ImportForms, TheLastValueOfAPropertyOrDefaultCounts) {
+    std::string const crm = std::string(shop) + "\nprimitive off stonith:fence_ipmilan params ip=192.0.2.11 pcmk_host_list=alpha\n";
+    for (auto const& [first, last] :
+         {std::pair{"property stonith-enabled=false\n", "property stonith-enabled=true\n"},
+          {"property stonith-enabled=true\n", "property cib-bootstrap-options: stonith-enabled=false\n"},
+          {"rsc_defaults migration-threshold=2\n", "rsc_defaults migration-threshold=7\n"},
+          {"op_defaults timeout=20s\n", "op_defaults op-options: timeout=70s\n"}})
+        expect_same(first + crm + last, crm + last);
+}
+
 TEST(ImportForms, TheOldLayoutOfPcsConfigIsRead) {
     expect_same(R"(Resources:
  Master: d-clone
