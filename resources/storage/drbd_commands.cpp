@@ -1,6 +1,6 @@
 #include "resources/storage/drbd_commands.hpp"
 
-#include "resources/common/inspection_tools.hpp"
+#include "clusterd/platform/machine/drbd_module.hpp"
 #include "resources/storage/last_good_settings.hpp"
 
 #include <unistd.h>
@@ -18,7 +18,7 @@ std::vector<std::string> drbdadm_command(std::string const& mirror, std::vector<
 
 // In DRBD 8.4, each volume has a role of its own.
 std::vector<std::vector<std::string>> role_commands(std::string const& mirror, MirrorState const& state, std::string const& role) {
-    if (!read_inspected_file("/proc/drbd").value_or("").starts_with("version: 8")) return {{"drbdsetup", role, mirror}};
+    if (!machine::runs_drbd_8()) return {{"drbdsetup", role, mirror}};
     std::vector<std::vector<std::string>> commands;
     commands.reserve(state.minors.size());
     for (std::uint32_t const volume : state.minors) commands.push_back({"drbdsetup", role, std::to_string(volume)});

@@ -37,8 +37,12 @@ std::string newest_kernel_since_boot() {
 
 constexpr char const* mark_of_compatible_drbd = "(compat 8.4)";  // In /proc/drbd, and therefore in the module's file.
 
+std::string version_of_drbd_tools() {
+    return os::run_program({"drbdadm", "--version"}, os::system_query).out;
+}
+
 bool drbd_tools_attach_old_metadata() {
-    std::string const printed = os::run_program({"drbdadm", "--version"}, os::system_query).out;
+    std::string const printed = version_of_drbd_tools();
     std::size_t const line = printed.find("DRBDADM_VERSION=");
     return line != std::string::npos && ::strverscmp(printed.c_str() + line, "DRBDADM_VERSION=9.32") >= 0;
 }
@@ -134,8 +138,17 @@ std::optional<DrbdFormat> drbd_format_on(std::string const& disk) {
     return magic == "\x83\x74\x02\x6d" ? std::optional(DrbdFormat::v09) : std::nullopt;
 }
 
+bool is_driven_as_drbd_9(std::string_view module, std::function<std::string()> const& version_of_tools) {
+    if (module.starts_with("version: 9")) return true;
+    return pop_line(module).contains(" core: ") && version_of_tools().contains("DRBD_KERNEL_VERSION=9");
+}
+
 bool runs_drbd_9() {
-    return text_of_file("/proc/drbd").starts_with("version: 9");
+    return is_driven_as_drbd_9(text_of_file("/proc/drbd"), version_of_drbd_tools);
+}
+
+bool runs_drbd_8() {
+    return !text_of_file("/proc/drbd").empty() && !runs_drbd_9();
 }
 
 bool loaded_drbd_reads(DrbdFormat format) {

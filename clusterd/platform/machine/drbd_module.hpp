@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,7 +27,11 @@ enum class DrbdFormat : std::uint8_t { v08, v09 };
 // Of the metadata at the end of this disk. The disk may be in use.
 std::optional<DrbdFormat> drbd_format_on(std::string const& disk);
 
+// Whether the tools drive the loaded module as DRBD 9. Built for the mainline kernel, it calls itself 8.4 and adds its "core"
+// version, which only newer tools read. The first function is pure, and gets /proc/drbd and the output of `drbdadm --version`.
+bool is_driven_as_drbd_9(std::string_view module, std::function<std::string()> const& version_of_tools);
 bool runs_drbd_9();
+bool runs_drbd_8();
 
 // DRBD 9 reads the older format only if it was built for that, and has drbd-utils 9.32 or later.
 bool loaded_drbd_reads(DrbdFormat format);

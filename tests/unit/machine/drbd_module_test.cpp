@@ -19,6 +19,15 @@ TEST(DrbdModule, TheAdviceNamesTheSystemsPackage) {
     EXPECT_THAT(advice_on_drbd_module("NAME=\"Not ubuntu\"\nID=own\n", "6.1.0"), HasSubstr("the package that has the module"));
 }
 
+TEST(DrbdModule, TheToolsDecideAboutAModuleWithTwoVersions) {
+    auto const tools_see = [](std::string const& version) { return [version] { return "DRBD_KERNEL_VERSION=" + version + "\n"; }; };
+    char const* const mainline = "version: 8.4.11 (api:1/proto:86-124) (compat 8.4) core: 9.3.5\nGIT-hash: 0\n";
+    EXPECT_TRUE(is_driven_as_drbd_9(mainline, tools_see("9.3.5")));
+    EXPECT_FALSE(is_driven_as_drbd_9(mainline, tools_see("8.4.11")));
+    EXPECT_TRUE(is_driven_as_drbd_9("version: 9.3.3 (api:2/proto:86-123)\n", nullptr));
+    EXPECT_FALSE(is_driven_as_drbd_9("version: 8.4.11 (api:1/proto:86-101)\n", nullptr));
+}
+
 TEST(DrbdModule, ElrepoHasItsOwnNameForTheTools) {
     std::string directory = std::filesystem::temp_directory_path() / "clusterd-repos-XXXXXX";
     ASSERT_NE(::mkdtemp(directory.data()), nullptr);

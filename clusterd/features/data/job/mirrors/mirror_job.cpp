@@ -74,8 +74,7 @@ DrbdMachine this_machine() {
     utsname names{};
     ::uname(&names);
     std::string const clusterctl = find_program("clusterctl");
-    return {names.nodename, clusterctl.empty() ? "/usr/bin/clusterctl" : clusterctl,
-            !read_inspected_file("/proc/drbd").value_or("").starts_with("version: 8"),
+    return {names.nodename, clusterctl.empty() ? "/usr/bin/clusterctl" : clusterctl, !machine::runs_drbd_8(),
             read_inspected_file(std::string(drbd_directory) + "global_common.conf").value_or("")};
 }
 
