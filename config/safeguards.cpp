@@ -46,12 +46,13 @@ ResourceNameSet with_all_below(GroupSpec const& group, ResourceNameSet names) {
 }
 
 // A path may stand in a command, an option or a list.
-bool names_path_in(std::string_view text, std::string_view directory) {
+bool names_path_in(std::string_view text, std::string_view directory, bool only_itself = false) {
     constexpr std::string_view separators = " \t'\"=:,;";
     for (std::size_t at = text.find(directory); at != std::string_view::npos; at = text.find(directory, at + 1)) {
-        std::size_t const end = at + directory.size();
+        std::size_t end = at + directory.size();
+        if (only_itself && text.substr(end).starts_with('/')) ++end;
         if ((at == 0 || separators.find(text[at - 1]) != std::string_view::npos) &&
-            (end == text.size() || text[end] == '/' || separators.find(text[end]) != std::string_view::npos))
+            (end == text.size() || (text[end] == '/' && !only_itself) || separators.find(text[end]) != std::string_view::npos))
             return true;
     }
     return false;
@@ -63,6 +64,26 @@ bool uses_path_in(ResourceSpec const& resource, std::string const& directory) {
     if (resource.type == "filesystem")
         return lies_within(given.text("mount"), directory) || lies_within(given.text("device"), directory);
     return std::ranges::any_of(resource.attributes, [&](auto const& each) { return names_path_in(each.second, directory); });
+}
+
+// Whoever uses a directory also uses the filesystems that are mounted below it.
+bool uses_path_above(GroupSpec const& group, ResourceSpec const& resource, std::string const& point) {
+    if (resource.type == "filesystem") return false;
+    if (resource.type == "file-share") {
+        std::string const path = Attributes(resource.attributes).text("path");
+        return path.starts_with('/') && lies_within(point, plain_path(path));
+    }
+    for (std::string above = point; above.rfind('/') != 0;) {
+        above.erase(above.rfind('/'));
+        if (std::ranges::any_of(resource.attributes, [&](auto const& each) { return names_path_in(each.second, above, true); }))
+            return true;
+    }
+    std::vector<std::string> const written = names_in(resource.depends);
+    return std::ranges::any_of(group.resources, [&](ResourceSpec const& outer) {
+        std::string const outer_point = mount_point_of(outer);
+        return !outer_point.empty() && lies_within(point, outer_point) && std::ranges::contains(written, outer.name) &&
+               !uses_path_in(resource, outer_point);
+    });
 }
 
 // A share waits for its own filesystem. Its server must go on serving the others.
@@ -100,7 +121,9 @@ void order_after_filesystem(GroupSpec& group, ResourceSpec const& filesystem, Re
         if (!descriptor_of(user).may_use_storage || user.traits.replicated || is_warm(user)) continue;
         if (earlier.contains(user.name) || later.contains(user.name)) continue;
         bool const is_possible = (filesystem.possible[0] || !user.possible[0]) && (filesystem.possible[1] || !user.possible[1]);
-        if (is_possible && (programs.contains(user.name) || uses_path_in(user, point)))
+        // A filesystem that may fail by itself must not take down those who only might use it.
+        bool const is_below = filesystem.affects_group && uses_path_above(group, user, point);
+        if (is_possible && (programs.contains(user.name) || uses_path_in(user, point) || is_below))
             also_depend_on(user.depends, filesystem.name);
     }
 }

@@ -86,6 +86,16 @@ TEST(Safeguards, UsersStartAfterTheirFilesystem) {
     EXPECT_THAT(parsed.needs("samba"), ElementsAre());
 }
 
+TEST(Safeguards, UsersAlsoWaitForTheFilesystemsBelowTheirPath) {
+    Parsed const parsed(filesystem_at("x", "/srv/x") + filesystem_at("inner", "/srv/x/docs/inner") +
+                        filesystem_at("optional", "/srv/x/docs/optional", R"(affects-group="no")") + R"(
+        <file-share name="above" protocol="smb" path="/srv/x/docs"/><file-share name="beside" protocol="smb" path="/srv/x/doc"/>
+        <process name="named" command="/bin/p --root=/srv/x/docs/ -v"/><process name="elsewhere" command="/bin/p /srv/x/docs/a"/>
+        <service name="chosen" unit="chosen.service" depends="x"/>)");
+    for (char const* const name : {"above", "named", "chosen"}) EXPECT_THAT(parsed.needs(name), ElementsAre("inner", "x")) << name;
+    for (char const* const name : {"beside", "elsewhere"}) EXPECT_THAT(parsed.needs(name), ElementsAre("x")) << name;
+}
+
 TEST(Safeguards, WhatProvidesAFilesystemDoesNotWaitForOne) {
     Parsed const parsed(R"(<service name="iscsi" unit="login.service"/>)" + filesystem_at("x", "/srv/x", R"(depends="iscsi")") +
                         filesystem_at("y", "/srv/y"));
