@@ -1,6 +1,7 @@
 // See print_queue.hpp.
 #include "resources/shares/print_queue.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/one_shot.hpp"
@@ -8,6 +9,7 @@
 #include "resources/shares/print_words.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -56,16 +58,17 @@ public:
         OneShot shot(context_.guard, context_.events);
         auto const before = look(shot, deadline);
         auto const pause = before ? pause_of(*before) : std::nullopt;
-        std::vector<std::string> add{
-            "lpadmin", "-p", queue_, "-v", attributes_.text("device"), "-D", attributes_.text("info", queue_)};
+        bool const is_new = !before || !before->there;  // Otherwise the settings that the XML does not name stay.
+        std::vector<std::string> add{"lpadmin", "-p", queue_, "-v", attributes_.text("device")};
+        if (is_new || !attributes_.text("info").empty()) add.insert(add.end(), {"-D", attributes_.text("info", queue_)});
         if (std::string const ppd = attributes_.text("ppd"); !ppd.empty())
             add.insert(add.end(), {"-P", ppd});
         else if (model_ != "everywhere" || !knows_printer(shot, deadline))
             add.insert(add.end(), {"-m", model_});
         if (std::string const where = attributes_.text("location"); !where.empty()) add.insert(add.end(), {"-L", where});
+        add.insert(add.end(), {"-o", std::string("printer-is-shared=") + (attributes_.yes("shared", true) ? "true" : "false")});
         // A printer that is off keeps its jobs waiting, and the queue as it is: CUPS would disable it.
-        add.insert(add.end(), {"-o", std::string("printer-is-shared=") + (attributes_.yes("shared", true) ? "true" : "false"), "-o",
-                               "printer-error-policy=retry-job"});
+        if (is_new) add.insert(add.end(), {"-o", "printer-error-policy=retry-job"});
         using Commands = std::vector<std::vector<std::string>>;
         // cupsaccept erases the reason, and only lpadmin makes CUPS save it again.
         for (auto const& argv : pause ? Commands{{"cupsaccept", queue_}, {"cupsdisable", "-r", *pause, queue_}, add}
@@ -148,7 +151,7 @@ private:
     }
 
     Result<QueueSeen> look_once(OneShot& shot, Instant deadline) const {
-        OneShotResult const result = shot.run(name_, "status", {"lpstat", "-r", "-p", queue_, "-a", queue_}, settings_,
+        OneShotResult const result = shot.run(name_, "status", {"lpstat", "-r", "-l", "-p", queue_, "-a", queue_, "-v", queue_}, settings_,
                                               std::min(boot_now() + look_takes, before_deadline(deadline)));
         if (result.end != OneShotResult::End::exited || WEXITSTATUS(result.wait_status) == 127)
             return Error{what_happened("lpstat", result)};  // 1: no such queue
@@ -188,7 +191,20 @@ private:
         if (!seen->there) return {ResourceState::failed, say("the queue was deleted from CUPS outside the cluster"), true};
         if (!seen->enabled) return {ResourceState::online, "the printer is paused" + why + ", and its jobs wait; to resume, run: cupsenable " + queue_};
         if (!seen->accepting) return {ResourceState::online, "the printer rejects jobs" + why + "; to resume, run: cupsaccept " + queue_};
-        return {ResourceState::online, {}, true};
+        return {ResourceState::online, differences_from_xml(*seen), true};
+    }
+
+    std::string differences_from_xml(QueueSeen const& seen) const {
+        std::vector<std::string> changed;
+        if (!seen.device.empty() && !is_same_device(seen.device, attributes_.text("device")))
+            changed.push_back(fmt::format("device=\"{}\"", seen.device));
+        for (auto const& [name, value] : {std::pair{"info", seen.description}, {"location", seen.location}})
+            if (std::string const own = attributes_.text(name); !own.empty() && trim(own) != value)
+                changed.push_back(fmt::format("{}=\"{}\"", name, value));
+        if (changed.empty()) return {};
+        return fmt::format("the queue was changed in CUPS, and the next start or move undoes that; to keep the change, write {} "
+                           "with: clusterctl edit",
+                           fmt::join(changed, " "));
     }
 
     DriverOutcome cannot_start(OneShot& shot, std::string const& program, OneShotResult const& result, Instant deadline) const {

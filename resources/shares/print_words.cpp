@@ -35,12 +35,25 @@ QueueSeen read_lpstat(std::string_view output, std::string_view queue) {
         } else if (begins(line, name + "not accepting requests")) {
             seen.there = true;
             ill = true;
+        } else if (std::string const device = "device for " + std::string(queue) + ": "; begins(line, device)) {
+            seen.device = line.substr(device.size());
+        } else if (begins(line, "\tForm mounted:")) {  // The details begin.
+            ill = false;
+        } else if (begins(line, "\tDescription:") || begins(line, "\tLocation:")) {
+            (line[1] == 'D' ? seen.description : seen.location) = trim(line.substr(line.find(':') + 1));
         } else if (!line.empty() && (line[0] == '\t' || line[0] == ' ')) {
             std::string const why(trim(line, " \t\r").substr(0, 300));
             if (ill && seen.reason.empty() && why != "reason unknown") seen.reason = why;
         }
     }
     return seen;
+}
+
+bool is_same_device(std::string_view shown, std::string_view uri) {
+    std::size_t const host = uri.find("//") + 2, login_end = uri.substr(0, uri.find('/', host)).rfind('@');
+    if (uri.starts_with("file:")) return true;  // lpstat shows only its path.
+    return shown == uri ||
+           (login_end != std::string_view::npos && shown == std::string(uri.substr(0, host)).append(uri.substr(login_end + 1)));
 }
 
 std::string reason_of_stop(std::optional<std::string> const& pause) {

@@ -15,9 +15,12 @@ struct QueueSeen {
     bool enabled = false;    // it prints
     bool accepting = false;  // it takes jobs
     std::string reason;      // of a queue that doesn't print, or doesn't take jobs, as CUPS says it; may be empty
+    std::string device, description, location;
 };
-// Of `lpstat -r -p QUEUE -a QUEUE`.
+// Of `lpstat -r -l -p QUEUE -a QUEUE -v QUEUE`.
 QueueSeen read_lpstat(std::string_view output, std::string_view queue);
+// lpstat shows a device's URI without the user and the password.
+bool is_same_device(std::string_view shown, std::string_view uri);
 // CUPS keeps one reason for each queue, so that of a stopped resource includes the reason of a pause.
 std::string reason_of_stop(std::optional<std::string> const& pause);
 // Why an operator or the backend has paused the queue, now or before its stop. A job that a stop interrupts can overwrite the

@@ -256,6 +256,20 @@ TEST_F(PrintQueues, APrinterThatIsOffIsNotWaitedForAndTheQueueKeepsItsSettings) 
     EXPECT_THAT(cups("lpstat -l -p laser"), HasSubstr("mallory"));
 }
 
+TEST_F(PrintQueues, WhatTheXmlDoesNotNameStaysAndADifferenceIsTold) {
+    Driver& queue = make({{"device", "socket://ann:secret@127.0.0.1:9"}, {"location", "First floor"}});
+    DriverOutcome const first = queue.start(in(60s));
+    ASSERT_EQ(first.state, ResourceState::online);
+    EXPECT_EQ(first.message, "");
+    cups("lpadmin -p laser -D 'By the door' -o printer-error-policy=abort-job -v socket://127.0.0.2:9 -L Cellar");
+    EXPECT_THAT(world_.wait_told().message, HasSubstr(R"(write device="socket://127.0.0.2:9" location="Cellar" with)"));
+    EXPECT_EQ(queue.stop(in(60s)).state, ResourceState::offline);
+    EXPECT_EQ(queue.start(in(60s)).message, "");
+    EXPECT_THAT(cups("lpstat -l -p laser"), HasSubstr("By the door"));
+    end_cupsd();
+    EXPECT_THAT(world_.read("root/printers.conf"), HasSubstr("ErrorPolicy abort-job"));
+}
+
 TEST_F(PrintQueues, APauseIsNoFailureAndOutlastsAStopAndAKill) {
     printer_->on();
     Driver& queue = make();
