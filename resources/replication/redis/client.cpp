@@ -159,8 +159,8 @@ Result<Done> Client::run(Command const& command, Instant deadline) {
 }
 
 Result<Info> Client::info(Instant deadline) {
-    auto const reply =
-        ask({"INFO", "server", "memory", "persistence", "stats", "replication", "commandstats", "keyspace"}, deadline);
+    auto const reply = ask(
+        {"INFO", "server", "memory", "persistence", "stats", "replication", "commandstats", "errorstats", "keyspace"}, deadline);
     if (!reply) return reply.failure();
     Info info(reply->text);
     if (!info.is_understood()) return drop("answers INFO in an unknown form; use a tested version");

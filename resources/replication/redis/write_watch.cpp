@@ -12,6 +12,7 @@ constexpr Duration idle_write_interval = std::chrono::seconds(1), idle_write_tim
 constexpr Duration notable_rejection = std::chrono::seconds(2);
 constexpr Duration lasting_save_failure = std::chrono::seconds(8);  // The server tries again after five seconds.
 constexpr std::size_t longest_rejection = 200;
+constexpr std::uint64_t least_memory_slack = 256U << 10U;
 
 // With replication="strict", the status explains a missing replica itself.
 bool may_reject_writes(Info const& info, bool is_strict) {
@@ -21,6 +22,16 @@ bool may_reject_writes(Info const& info, bool is_strict) {
 }
 
 }  // namespace
+
+// A server that has filled up by itself stays just below its limit, and each client's buffers decide whether its write is taken.
+bool WriteWatch::is_out_of_memory(Info const& info) {
+    std::uint64_t const limit = info.number("maxmemory"), slack = std::max<std::uint64_t>(limit / 100, least_memory_slack);
+    bool const is_at_limit = info.is_primary() && limit != 0 && info.text("maxmemory_policy") == "noeviction" &&
+                             info.number("used_memory") + slack > limit + info.number("mem_not_counted_for_evict");
+    std::string refusals = info.text("errorstat_OOM");
+    if (!is_at_limit || !refusals_with_room_) refusals_with_room_ = refusals;
+    return refusals != refusals_with_room_;
+}
 
 // CLIENT PAUSE holds up a write, so it has a connection of its own. In a cluster, any key may belong to another server.
 std::string WriteWatch::rejection(Instant deadline) const {
@@ -35,7 +46,9 @@ std::string WriteWatch::rejection(Instant deadline) const {
 
 void WriteWatch::look(Info const& info, CopyState& state, Instant deadline) {
     Instant const now = boot_now();
-    if (info.is_loading() || !may_reject_writes(info, settings_.replication.mode == ReplicationMode::strict)) {
+    if (is_out_of_memory(info) && !info.snapshot_has_failed() && !info.aof_has_failed()) {
+        error_ = "OOM command not allowed when used memory > 'maxmemory'";
+    } else if (info.is_loading() || !may_reject_writes(info, settings_.replication.mode == ReplicationMode::strict)) {
         error_.clear();
     } else if (now >= due_) {
         due_ = now + idle_write_interval;

@@ -15,10 +15,12 @@ public:
 
 private:
     std::string rejection(Instant deadline) const;
+    bool is_out_of_memory(Info const& info);
 
     Settings const& settings_;
     Instant due_ = long_ago;
     std::string error_;
+    std::optional<std::string> refusals_with_room_;  // The server's count of OOM errors when it was last seen to have room.
     LastingFact rejected_, unsaved_;
 };
 

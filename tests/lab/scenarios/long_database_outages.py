@@ -8,7 +8,7 @@ from replication.mariadb_adapter import MariadbAdapter, execute
 from replication.pair import is_outvoted
 from replication.postgres_adapter import PASSWORD_FILE, PostgresAdapter, sql
 from replication.postgres_steps import await_copy, await_finding, await_kept, findings, order, outage_of, shell
-from replication.redis_adapter import RedisAdapter, RedisConnection
+from replication.redis_adapter import RedisAdapter, RedisConnection, debian_module
 from replication.writer import ADDRESSES, FLOATING
 from runner import scenario
 from tools import LabError, alive, end_process, wait_for
@@ -204,6 +204,17 @@ def redis_takes_no_writes(run):
             await_headline(pair, primary, "WRITES FAIL", code)
             tell(primary, "CONFIG", "SET", setting, "0")
             run.expect(pair.settle() is primary, "the group has moved")
+        run.step("the server fills up by itself")
+        tell(primary, "CONFIG", "SET", "maxmemory", "8mb")
+        with pair.in_client(), contextlib.closing(RedisConnection(ADDRESSES[primary.name])) as filler:
+            with contextlib.suppress(debian_module("redis").ResponseError):
+                for number in range(10_000):
+                    filler("SET", f"filler{number}", "x" * 10_000)
+        await_headline(pair, primary, "WRITES FAIL", "OOM")
+        expect_to_stay(pair, primary, 5)
+        run.expect("WRITES FAIL" in primary.ctl("status").stdout, "the headline has not lasted")
+        tell(primary, "CONFIG", "SET", "maxmemory", "0")
+        run.expect(pair.settle() is primary, "the group has moved")
         tell(replica, "CONFIG", "SET", "replica-ignore-disk-write-errors", "yes")  # Otherwise a late write would end it.
         for node in (replica, primary):
             forbid_saving(node)
