@@ -21,6 +21,7 @@ class Adapter:
     may_lose = False  # The configuration allows the loss of confirmed writes. Such writes are counted, and the run passes.
     accepts_loss = False  # The resource has accept-loss="auto", so the harness never runs `copy accept-loss`.
     strict = False  # No write is acknowledged without the replica.
+    move_options = ()  # Of the random faults' moves.
     managed = True  # False for an OCF agent that manages replication itself.
 
     # ---- The nodes.

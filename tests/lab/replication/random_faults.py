@@ -114,7 +114,8 @@ class Fault(DiskFaults):
 
     def move(self):
         """The cluster may refuse or undo the move, because an overloaded replica can be marked as outdated at any time."""
-        done = self.victim.ctl("move", self.adapter.group, "--to", self.pair.other(self.primary).name, timeout=180)
+        done = self.victim.ctl("move", self.adapter.group, "--to", self.pair.other(self.primary).name,
+                               *self.adapter.move_options, timeout=180)
         if done.returncode != 0:
             self.pair.counts["moves_refused"] += 1
             self.pair.run.step(f"  {' '.join(done.stderr.split())}")

@@ -66,6 +66,7 @@ CATALOGS = {
 class UntidyPostgres(Untidy, DebianPostgresAdapter):
     load = LOAD
     asks_only_after_loss = True
+    move_options = ("--force",)  # Some tables are unlogged.
 
     def create_database(self, node):
         node.run(["pg_createcluster", f"--locale={INSTALLATIONS[node.name].locale}", "--port=5432", self.version, "main",

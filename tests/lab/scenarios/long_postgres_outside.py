@@ -88,9 +88,9 @@ def await_receivers(pair, site):
     return primary
 
 
-def move_to_other(pair):
+def move_to_other(pair, *options):
     target = pair.other(pair.settle())
-    target.ctl("move", "data", "--to", target.name, check=True, timeout=180)
+    target.ctl("move", "data", "--to", target.name, *options, check=True, timeout=180)
     return pair.settle(target.name)
 
 
@@ -176,7 +176,7 @@ def postgres_outside_replicas_continue(run):
 
 @scenario(daemons=False, fresh=True)
 def postgres_keeps_unlogged_tables(run):
-    """An adoption and a restart in place keep unlogged tables and their indexes. A crash and a move empty them."""
+    """An adoption and a restart in place keep unlogged tables and their indexes. A crash and a forced move empty them."""
     with Pair(run, PatientAdapter(), start=False) as pair:
         alpha = run.alpha
         start_by_hand(pair, alpha)
@@ -194,8 +194,8 @@ def postgres_keeps_unlogged_tables(run):
         pair.wait("an empty table", lambda: sql(pair.settle(), "SELECT count(*) FROM scratch") == "0")
         sql(pair.settle(), "INSERT INTO scratch (note) VALUES ('stale')")
         run.step("there and back")
-        move_to_other(pair)
-        run.expect(sql(move_to_other(pair), "SELECT count(*) FROM scratch") == "0", "old rows have returned")
+        move_to_other(pair, "--force")
+        run.expect(sql(move_to_other(pair, "--force"), "SELECT count(*) FROM scratch") == "0", "old rows have returned")
         for node in pair.nodes:
             pair.wait("no saved file", lambda node=node: not shell(pair, node, "find $PGDATA -name 'pgsql_tmp_clusterd*'"))
 

@@ -43,6 +43,14 @@ TEST_F(Precautions, OlderFilesAndARouteThatBothNodesLackOnlyWarn) {
     EXPECT_EQ(before_move().warnings().size(), 2U);
 }
 
+TEST_F(Precautions, WhatAMoveWouldEmptyCancelsItButNoRestart) {
+    status.warn(Cause::database_at_risk, "A move empties these unlogged tables: cart", "", "web");
+    EXPECT_FALSE(before_move().refusal());
+    status.typed_warnings.back().definite = true;
+    EXPECT_TRUE(before_move().refusal());
+    EXPECT_FALSE(weigh_evidence(view(0), {{.node = "alpha", .groups = {"web"}}}).refusal());
+}
+
 TEST_F(Precautions, AConflictOfFilesDoesNotStopAnUpdate) {
     readiness.lacks = {{.cause = Cause::files_conflict, .message = "a file differs", .resource = "app", .hinders = NodeIndex::b}};
     ASSERT_EQ(begin("update"), "");

@@ -193,6 +193,7 @@ private:
                 all.back().advise(finding.remedy + " To accept this, run: " +
                                   ctl_step("compare --acknowledge " + audit_name(finding), First::intended));
                 if (finding.kind == wider_reach_kind) all.back().cause = Cause::access_differs;
+                all.back().definite = finding.kind == "unlogged-tables" || finding.kind == "unlogged-sequences";
                 if (finding.hinders_takeover) all.back().hinders = other(context_.self);
             }
         }

@@ -11,6 +11,7 @@
 #include "clusterd/features/protect/machine/seen_writes.hpp"
 #include "clusterd/features/protect/model/unfinished.hpp"
 #include "clusterd/features/standby/command/compare_verb.hpp"
+#include "clusterd/features/update/model/evidence.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/console_reports.hpp"
 #include "clusterd/wire/api.hpp"
@@ -52,6 +53,11 @@ Outcome untested_outcome(Plan const& plan, char const* reason) {
 
 Outcome tested_outcome(DaemonPair& pair, Protection const& protection) {
     std::string const& group = protection.plan.group;
+    for (Finding const& warning : pair.nodes[0]->status().typed_warnings)
+        if (ops::is_loss_of_a_move(warning) && warning.group == group)
+            return {.message = fmt::format("The group {} is protected but not tested, because the test would lose data. {} {}",
+                                           group, warning.message, warning.next),
+                    .verdict = "not-tested"};
     report_extra_step(test_moves_step);
     Texts clauses;
     for (LeftBehind const& each : test_by_moves(pair, protection)) clauses.push_back(each.name + ": " + each.reason);

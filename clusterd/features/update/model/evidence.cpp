@@ -67,6 +67,13 @@ void add_older_files(std::vector<Finding>& lacks, View const& view, std::string 
             lacks.push_back({.message = as_sentence(warning.message), .group = warning.group});
 }
 
+void add_losses(std::vector<Finding>& lacks, View const& view, std::string const& node) {
+    for (Finding const& warning : view.status.typed_warnings)
+        if (is_loss_of_a_move(warning) && view.owner_of(warning.group) != node)
+            lacks.push_back(
+                {.message = as_sentence(warning.message), .next = warning.next, .group = warning.group, .definite = true});
+}
+
 // A service that is down already has nothing to lose. A database's server runs on both nodes, so its state decides.
 bool endangers_service(View const& view, Arrival const& arrival, Finding const& lack) {
     Found const found = find_by_name(view.spec, lack.resource.empty() ? lack.group : lack.resource);
@@ -147,6 +154,10 @@ std::vector<Arrival> arrivals_of(View const& view, Operation const& operation) {
     return {away, again};
 }
 
+bool is_loss_of_a_move(Finding const& warning) {
+    return warning.cause == Cause::database_at_risk && warning.definite;
+}
+
 Evidence weigh_evidence(View const& view, std::vector<Arrival> const& arrivals) {
     Evidence evidence;
     for (Arrival const& arrival : arrivals) {
@@ -154,6 +165,7 @@ Evidence weigh_evidence(View const& view, std::vector<Arrival> const& arrivals) 
         add_broken_clones(lacks, view, arrival.node);
         add_route_faults(lacks, view, arrival);
         add_older_files(lacks, view, arrival.node);
+        add_losses(lacks, view, arrival.node);
         for (Finding const& lack : lacks) {
             bool const is_meant =
                 lack.resource.empty() ? arrival.groups.contains(lack.group) : arrival.resources.contains(lack.resource);

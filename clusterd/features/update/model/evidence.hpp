@@ -32,6 +32,9 @@ Arrival arrival_of(View const& view, std::vector<std::string> const& groups, std
 Arrival arrival_of(View const& view, Decision const& decision, Command const& command);
 std::vector<Arrival> arrivals_of(View const& view, Operation const& operation);
 
+// The group's database has data that only its owner has, and that a move would empty.
+bool is_loss_of_a_move(Finding const& warning);
+
 Evidence weigh_evidence(View const& view, std::vector<Arrival> const& arrivals);
 
 }  // namespace clusterd::ops

@@ -20,6 +20,7 @@ class ReleasedPair(Site):
     def build(self):
         alpha = self.pair.alpha
         install_notes(alpha)
+        alpha.sh("cd /; runuser -u postgres -- psql notes -c 'drop table cache'")  # A move would empty it.
         # Under emulation, the application's exit without its database races with the end of a trial, whose results then differ.
         alpha.sh("""sed -i 's/^    database = connect()/    database = None/; s/psycopg2.Error/Exception/' /opt/notes/server
                     systemctl restart notes""")
