@@ -101,4 +101,17 @@ std::optional<Finding> difference_finding(Status const& status, std::string cons
     return advised({Cause::copies_differ, std::move(message), "", replication.group, resource}, std::move(next));
 }
 
+std::optional<Finding> finding_of_differing_copy(Status const& status, std::string const& resource, NodeIndex node,
+                                                 std::string const& differences) {
+    ReplicationStatus const& replication = status.replicated.at(resource);
+    std::string const path = copy_property(replication.copies[at(node)].state.attributes, differing_copy_key);
+    if (path.empty()) return std::nullopt;
+    return Finding{Cause::data_preserved,
+                   fmt::format("The copies of {} differed{}, so the one on {} was rebuilt. clusterd does not know which was right. "
+                               "The former data is in {} on that node.",
+                               resource, differences.empty() ? "" : " in " + differences, status.nodes[at(node)].name, path),
+                   "Save what you need from that directory, and delete it. Until then, a further difference is not repaired.",
+                   replication.group, resource};
+}
+
 }  // namespace clusterd

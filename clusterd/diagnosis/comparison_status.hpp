@@ -27,5 +27,8 @@ void read_comparison(json_fields::Fields const& parent, ReplicationStatus& repli
 
 // Says how to look at both copies and how to keep either. There is none unless a difference is known.
 std::optional<Finding> difference_finding(Status const& status, std::string const& resource);
+// Says where the node's former data is, if it was set aside because it differed in these parts.
+std::optional<Finding> finding_of_differing_copy(Status const& status, std::string const& resource, NodeIndex node,
+                                                 std::string const& differences);
 
 }  // namespace clusterd

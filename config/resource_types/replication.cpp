@@ -48,9 +48,8 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .on_change = OnChange::skip_driver});
     own.push_back({.name = "compare-every",
                    .kind = AttributeKind::duration,
-                   .description =
-                       "how often the two copies are compared; the comparison only reports, and gives up before it would "
-                       "block clients",
+                   .description = "how often the two copies are compared; the comparison gives up before it would block clients",
+                   .default_value = "1d",
                    .min = "10s",
                    .max = "365d",
                    .on_change = OnChange::skip_driver});

@@ -87,8 +87,10 @@ public:
     virtual Result<Done> rejoin(Instant deadline) = 0;
     // Like rejoin(), but nothing of the old data is reused, so the result equals the primary whatever the old data was. It may be
     // called while the server is stopped, or is a replica that follows nobody. If it cannot work, look() gives the cause in the
-    // attribute "no-rebuild".
-    virtual Result<Done> replace(Instant deadline) = 0;
+    // attribute "no-rebuild". With `sets_aside`, the old data stays whole in folder_of_old_copies(), under a name that ends with
+    // `differing_suffix`.
+    virtual Result<Done> replace(bool sets_aside, Instant deadline) = 0;
+    virtual std::string folder_of_old_copies() const = 0;
 
     // Applies everything that was received, and makes the server writable. From the first write on, commits wait for the replica
     // if and only if `waiting` is set.

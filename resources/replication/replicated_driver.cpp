@@ -17,6 +17,7 @@
 #include "resources/replication/copy_damage_watch.hpp"
 #include "resources/replication/copy_stamps.hpp"
 #include "resources/replication/detached_work.hpp"
+#include "resources/replication/differing_copy.hpp"
 #include "resources/replication/foreign_flush.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/look_pace.hpp"
@@ -210,11 +211,13 @@ private:
         ReplaceOrder const order = orders().replace;
         Replacement::Way const way = replacement_.way_to_rebuild(order, *fresh);
         if (way == Replacement::Way::forbidden) return Error{"the copy has data that clusterd did not write"};
+        bool const sets_aside = way == Replacement::Way::replace && sets_old_data_aside(order);
+        if (auto const fits = sets_aside ? check_room_for_second_copy(engine_->progress().directory) : Done{}; !fits) return fits;
         stamps_.note_rebuild();
         if (way == Replacement::Way::rejoin) return engine_->rejoin(deadline);
         Result<Done> done = fresh->following ? engine_->unfollow(deadline) : Done{};
         if (done && fresh->foreign) done = engine_->claim_copy();
-        if (done) done = engine_->replace(deadline);
+        if (done) done = engine_->replace(sets_aside, deadline);
         if (done) replacement_.began(order);
         return done;
     }
@@ -325,7 +328,9 @@ private:
             next_program_check_ = boot_now() + program_check_pace;
             program_replaced_ = process_.program_is_replaced();
             unit_warning_ = process_.confirm_start();
+            differing_copy_ = differing_copy_in(engine_->folder_of_old_copies());
         }
+        if (!differing_copy_.empty()) state.attributes[differing_copy_key] = differing_copy_;
         if (state.warning.empty()) state.warning = unit_warning_;
         if (!overruled_change_.empty()) state.attributes[overruled_change_key] = overruled_change_;
         if (!overruled_change_.empty() && state.warning.empty() && state.role == CopyRole::primary)
@@ -346,6 +351,7 @@ private:
         if (given.comparison.empty() || (!primary && state.role != CopyRole::replica)) return;
         if (!comparison_) comparison_.emplace(given, primary, engine_->digest_job(), [this] { alarm_.ring(); });
         auto const verdict = comparison_->exchange(seen.peer ? seen.peer->attributes : CopyProperties{}, state.attributes);
+        if (verdict == ComparisonState::Verdict::different) state.attributes[copy_sets_aside_key] = "1";
         if (verdict == ComparisonState::Verdict::equal && std::exchange(state.unverified, false)) engine_->note_verified();
     }
 
@@ -613,7 +619,7 @@ private:
     SettingsExchange settings_;
     Instant last_offer_ = long_ago;
     std::string offered_orders_;
-    std::string unit_warning_, overruled_change_;
+    std::string unit_warning_, overruled_change_, differing_copy_;
     std::string response_;  // To the worker's current request.
     bool program_replaced_ = false;
     Instant next_program_check_ = long_ago;

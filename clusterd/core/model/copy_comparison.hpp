@@ -5,13 +5,23 @@
 
 namespace clusterd {
 
-// The name of a comparison that `compare-every` has ordered begins with this. Such a comparison changes no copy's state, and
-// gives way to clients.
+// The name of a comparison that `compare-every` has ordered begins with this. Such a comparison gives way to clients.
 inline constexpr char const* scheduled_comparison_prefix = "scheduled-";
 
 inline bool is_scheduled_comparison(std::string const& name) {
     return name.starts_with(scheduled_comparison_prefix);
 }
+
+// A ReplaceOrder that has the name of such a comparison is no operator's, so the driver sets the old data aside.
+inline bool sets_old_data_aside(ReplaceOrder const& order) {
+    return is_scheduled_comparison(order.name);
+}
+
+// A driver's attributes: it understands such an order, and the path of the data that it has set aside.
+inline constexpr char const* copy_sets_aside_key = "sets-aside";
+inline constexpr char const* differing_copy_key = "differing-copy";
+// A property of the record: the parts in which that data differed.
+inline constexpr char const* rebuilt_for_key = "rebuilt-for";
 
 struct LastComparison {
     using Verdict = ComparisonState::Verdict;

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/copy_comparison.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/model/replacement.hpp"
 
@@ -88,12 +89,32 @@ private:
         LastComparison last = LastComparison::read(entries_.record->properties);
         last.take(result, view_.now.wall_ms);
         last.write(entries_.record->properties);
-        if (is_scheduled_comparison(result.name)) return;
-        if (result.verdict == Verdict::equal && entries_.record->kept == replica) give_up(replica, result.name);
+        bool const is_scheduled = is_scheduled_comparison(result.name);
+        // Commits would wait for the replica, although nobody knows which copy is right.
+        if (is_scheduled && resource_.replication.mode == ReplicationMode::strict) return;
+        if (result.verdict == Verdict::equal && !is_scheduled && entries_.record->kept == replica) give_up(replica, result.name);
         if (result.verdict != Verdict::different) return;
         outdate(replica);
+        if (is_scheduled && may_rebuild_unasked(replica)) return rebuild_unasked(replica, result);
         keep(replica);
         explain(Severity::error, EventKind::copy_outdated, reasons::copies_differ(resource_.name, name(replica), result.details));
+    }
+
+    // The primary may be the copy that is wrong, so the replica's data must survive, and an operator must have seen the last.
+    bool may_rebuild_unasked(NodeIndex replica) const {
+        CopyProperties const& own = copy(replica)->state.attributes;
+        CopyProperties const& primary = copy(other(replica))->state.attributes;
+        bool const has_earlier_one = own.contains(differing_copy_key) || primary.contains(differing_copy_key);
+        return own.contains(copy_sets_aside_key) && !has_earlier_one && !primary.contains(copy_damage_key);
+    }
+
+    void rebuild_unasked(NodeIndex replica, ComparisonState const& result) {
+        give_up(replica, result.name);
+        LastComparison{}.write(entries_.record->properties);
+        entries_.record->properties[rebuilt_for_key] = result.details;
+        explain(Severity::error, EventKind::copy_outdated,
+                reasons::copy_marked_outdated(resource_.name, name(replica),
+                                              "it differs in " + result.details + ". Its data is set aside, and it is rebuilt"));
     }
 };
 

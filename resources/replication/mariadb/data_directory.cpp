@@ -1,6 +1,7 @@
 #include "resources/replication/mariadb/data_directory.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/differing_copy.hpp"
 #include "resources/replication/mariadb/file_access.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/settings.hpp"
@@ -231,8 +232,9 @@ void DataDirectory::finish_replacement() const {
     // A rebuild drops the id first, so anything else was put here while the replacement was interrupted.
     auto const identity = Provenance(old, user_, "").identity();
     bool const given_up = identity && identity->id == 0 && identity->origin != Origin::foreign;
-    if (!given_up || fs::exists(old / adopted_marker))
-        return rename_durably(old, work_ / fmt::format("replaced-{}", std::time(nullptr)));
+    bool const differs = fs::exists(old / differing_marker);
+    if (!given_up || differs || fs::exists(old / adopted_marker))
+        return rename_durably(old, work_ / fmt::format("replaced-{}{}", std::time(nullptr), differs ? differing_suffix : ""));
     // The old binary logs are the only record of transactions that the peer never received.
     fs::path const saved = work_ / "replaced-binlogs";
     if (fs::exists(old / "mysql")) {

@@ -13,6 +13,8 @@ namespace clusterd::mariadb {
 
 // The database existed before clusterd managed it, so a rebuild sets it aside instead of deleting it.
 inline constexpr char const* adopted_marker = "clusterd-foreign";
+// A comparison has found this copy different, so a rebuild sets it aside too.
+inline constexpr char const* differing_marker = "clusterd-differs";
 // The copies may differ. Version 0.2.0 leaves a log of this name in every copy that it loads from a dump.
 inline constexpr char const* unverified_marker = "clusterd-setup.err";
 
@@ -40,6 +42,7 @@ public:
     // Links the binary logs into .clusterd/replaced-binlogs.
     Result<Done> save_binary_logs() const;
 
+    std::string work_path() const { return work_; }
     std::string staging_path() const { return work_ / "new"; }
     std::string dump_path() const { return work_ / "dump.sql"; }
     std::uint64_t dump_size() const;

@@ -232,7 +232,11 @@ public:
     }
 
     // If the rebuild fails, the old data must not follow the primary again.
-    Result<Done> replace(Instant deadline) override { return rebuild(Origin::claimed, deadline); }
+    Result<Done> replace(bool sets_aside, Instant deadline) override {
+        auto const marked = !job_ && directory_.is_initialized() ? directory_.set_marker(differing_marker, sets_aside) : Done{};
+        return marked ? rebuild(Origin::claimed, deadline) : marked;
+    }
+    std::string folder_of_old_copies() const override { return directory_.work_path(); }
 
     Result<Done> promote(bool waiting, Instant deadline) override {
         auto const status = control_.status(soon(deadline));

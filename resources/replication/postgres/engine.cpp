@@ -176,8 +176,11 @@ public:
 
     Result<Done> unfollow(Instant deadline) override { return follower_.unfollow(setting_deadline(deadline)); }
 
-    Result<Done> rejoin(Instant deadline) override { return rebuild(false, deadline); }
-    Result<Done> replace(Instant deadline) override { return rebuild(true, deadline); }
+    Result<Done> rejoin(Instant deadline) override { return rebuild(Rebuild::Task::rewind, deadline); }
+    Result<Done> replace(bool sets_aside, Instant deadline) override {
+        return rebuild(sets_aside ? Rebuild::Task::backup_beside_old : Rebuild::Task::base_backup, deadline);
+    }
+    std::string folder_of_old_copies() const override { return installation_.work.path(); }
 
     Result<Done> promote(bool waiting, Instant deadline) override {
         follower_.reset();
@@ -385,9 +388,10 @@ private:
         if (std::exchange(seen_running_, false) || launched_) provenance_.note(Seal::Phase::stopped);
     }
 
-    Result<Done> rebuild(bool replaces, Instant deadline) {
+    Result<Done> rebuild(Rebuild::Task task, Instant deadline) {
         if (auto const found = locate(); !found) return found.failure();
-        bool const rewinds = !replaces && follower_.way() == WayBack::rewind;
+        bool const replaces = task != Rebuild::Task::rewind;
+        if (!replaces && follower_.way() != WayBack::rewind) task = Rebuild::Task::base_backup;
         Result<Done> done = stop(deadline);
         if (done && own_server_runs()) return Error{"the server is still shutting down"};
         if (done) done = check_no_other_server(installation_);
@@ -398,8 +402,7 @@ private:
         discard_unlogged_tables(installation_);
         failed_starts_ = 0;
         start_failure_.clear();
-        task_.emplace(installation_, context_, rewinds ? Rebuild::Task::rewind : Rebuild::Task::base_backup,
-                      follower_.compared_history());
+        task_.emplace(installation_, context_, task, follower_.compared_history());
         return Done{};
     }
 

@@ -1,5 +1,6 @@
 #include "resources/replication/postgres/rebuild.hpp"
 
+#include "resources/replication/differing_copy.hpp"
 #include "resources/replication/postgres/provenance.hpp"
 
 #include <fmt/format.h>
@@ -65,7 +66,7 @@ Rebuild::~Rebuild() {
 
 std::optional<Result<Done>> Rebuild::poll() {
     if (outcome_.wait_for(Duration::zero()) != std::future_status::ready) {
-        if (task_ == Task::rewind || task_ == Task::base_backup) watch_primary();
+        if (task_ != Task::create && task_ != Task::clean_up) watch_primary();
         return std::nullopt;
     }
     Result<Done> outcome = outcome_.get();
@@ -174,7 +175,7 @@ Result<Done> Rebuild::base_backup(Survey const& survey, bool same_system, std::s
     if (done) done = step("taking a base backup from " + installation_.pair.peer + cause, std::move(command));
     if (done) done = catch_up(new_copy_, survey);
     // A different database may hold something that exists nowhere else, even if it looks empty.
-    return done ? install(*layout, !same_system) : done;
+    return done ? install(*layout, !same_system || task_ == Task::backup_beside_old) : done;
 }
 
 // Both tools bring the peer's configuration files. They stay only in a first replica.
@@ -182,7 +183,7 @@ Result<Done> Rebuild::save_configuration(bool same_system) {
     Arguments files;
     for (std::string const& name : installation_.data.list()) {
         // The primary's settings would replace these anyway, but some only with another restart.
-        if (task_ == Task::base_backup && name == "postgresql.auto.conf") continue;
+        if (task_ != Task::rewind && name == "postgresql.auto.conf") continue;
         if (same_system && is_configuration_file(name)) files.push_back(installation_.data.path() + "/" + name);
     }
     if (files.empty()) return remove_all({saved_configuration_.path()});
@@ -279,7 +280,8 @@ Result<Done> Rebuild::install(Layout const& layout, bool keep_old) {
         return Error{installation_.data.path() + " has been filled meanwhile"};
     if (done) done = provenance.check_replaceable();
     if (!done) return done;
-    std::string const kept_as = keep_old ? fmt::format("replaced-{}", std::time(nullptr)) : "";
+    char const* const suffix = task_ == Task::backup_beside_old ? differing_suffix : "";
+    std::string const kept_as = keep_old ? fmt::format("replaced-{}{}", std::time(nullptr), suffix) : "";
     if (!layout.is_plain()) return install_in_parts(layout, kept_as);
     if (!keep_old) return exchange_with_data(installation_, "new");
     done = step({}, {"mv", "-T", "--", new_copy_.path(), installation_.work.path() + "/" + kept_as});

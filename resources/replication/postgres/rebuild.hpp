@@ -20,7 +20,8 @@ public:
         create,  // The data directory is empty, and gets an empty database.
         rewind,  // If the rewind fails, a base backup follows.
         base_backup,
-        clean_up,  // Removes what an earlier task has left: an incomplete new copy, or the replaced old one.
+        backup_beside_old,  // The same, but the old copy is set aside, because it differs.
+        clean_up,           // Removes what an earlier task has left: an incomplete new copy, or the replaced old one.
     };
 
     // A rewind is tried only if the primary still has the history `compared_history`.

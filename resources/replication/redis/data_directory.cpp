@@ -228,11 +228,11 @@ void DataDirectory::discard(char const* name) const {
     if (rename_within(*directory, name, old_data_draft)) remove_subdirectory(*directory, old_data_draft);
 }
 
-bool DataDirectory::archive(char const* name) const {
+bool DataDirectory::archive(char const* name, char const* suffix) const {
     auto const directory = open();
     if (!directory) return false;
-    for (std::time_t time = std::time(nullptr); !rename_within(*directory, name, fmt::format("{}-{}", old_data_directory, time));
-         ++time)
+    for (std::time_t time = std::time(nullptr);
+         !rename_within(*directory, name, fmt::format("{}-{}{}", old_data_directory, time, suffix)); ++time)
         if (errno != ENOTEMPTY && errno != EEXIST) return false;
     return true;
 }

@@ -57,7 +57,7 @@ public:
     // These take a subdirectory.
     void discard(char const* name) const;
     // Gives it a name with the time, so that it is not taken for the backup of a later rebuild. Returns whether it existed.
-    bool archive(char const* name) const;
+    bool archive(char const* name, char const* suffix = "") const;
     void replace_subdirectory(std::string const& name, char const* replacement) const;
     // Keeps the present files under such a name.
     Result<Done> archive_files(std::string const& snapshot, std::string const& aof_directory) const;

@@ -4,6 +4,7 @@
 #include "clusterd/platform/net/sealed_port.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/common/readiness_check.hpp"
+#include "resources/replication/differing_copy.hpp"
 #include "resources/replication/redis/checkup.hpp"
 #include "resources/replication/redis/copy_comparison.hpp"
 #include "resources/replication/redis/last_save.hpp"
@@ -98,14 +99,18 @@ public:
     }
 
     // Only a server that has lost its position is certain to get a full transfer. The stop saves the old data if it can.
-    Result<Done> replace(Instant deadline) override {
+    Result<Done> replace(bool sets_aside, Instant deadline) override {
         if (!stop(deadline) || server_.is_stopping()) {
             if (auto const killed = server_.kill(deadline); !killed) return killed.failure();
         }
         std::optional<CleanStop> const saved = instance_.directory.clean_stop();
         if (!saved || saved->has_data) instance_.directory.archive(old_data_directory);
-        return start_empty();
+        Result<Done> started = start_empty();
+        if (sets_aside && instance_.directory.has_old_data() && !instance_.directory.archive(old_data_directory, differing_suffix))
+            return Error{"cannot rename " + instance_.directory.path(old_data_directory)};
+        return started;
     }
+    std::string folder_of_old_copies() const override { return instance_.settings.data; }
 
     Result<Done> promote(bool /*waiting*/, Instant deadline) override {
         auto const status = instance_.process.status();

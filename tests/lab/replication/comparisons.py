@@ -1,14 +1,16 @@
 """Steps for the comparisons that `compare-every` orders."""
 import pathlib
+import re
 
 from replication.pair import LIMIT_S
 from tools import LabError, boot_ms
 
 
 def begin_comparing(pair):
-    """Adds the attribute to a running pair, which must restart nothing."""
+    """Shortens the interval of a running pair, which must restart nothing."""
     alpha = pair.nodes[0]
-    pair.run.expect(pair.replication(alpha)["comparison"]["result"] == "none", "the copies were compared without a timer")
+    pair.run.expect(pair.replication(alpha)["comparison"]["result"] == "none", "the copies were compared too early")
+    pair.run.expect(pair.replication(alpha)["comparison"]["every_ms"] == 86_400_000, "the default is no daily comparison")
     servers = [pair.server(node) for node in pair.nodes]
     xml = pathlib.Path(alpha.directory, "cluster.xml").read_text()
     pathlib.Path(alpha.directory, "next.xml").write_text(xml.replace('name="db"', 'name="db" compare-every="10s"'))
@@ -49,8 +51,26 @@ def expect_only_reported(pair, *parts):
     pair.run.expect(not pair.counts["discards"], "a copy was preserved")
 
 
-def difference_on(pair, node):
-    return next((each for each in pair.status(node)["diagnosis"]["findings"] if each["code"] == "copies-differ"), None)
+def expect_healing(pair, *parts):
+    """The replica is rebuilt without an order, and the status names its former data. Returns the path of that."""
+    for node in pair.nodes:
+        found = pair.wait("the former data", lambda node=node: difference_on(pair, node, "data-preserved"), limit=180)
+    pair.run.step(found["message"])
+    pair.run.expect(all(part in found["message"] for part in parts), f"a part is not named: {found}")
+    pair.settle()
+    await_comparison(pair, "equal")
+    pair.run.expect(not pair.counts["discards"] and not difference_on(pair, node), "an operator was needed")
+    return re.search(r"data is in (\S+)", found["message"])[1]
+
+
+def expect_preserved(pair, replica):
+    pair.wait("the finding", lambda: difference_on(pair, replica), limit=120)
+    copy = next(each for each in pair.replication(replica)["copies"] if each["node"] == replica.name)
+    pair.run.expect(copy["kept"] and not copy["current"], f"the copy is not preserved: {copy}")
+
+
+def difference_on(pair, node, code="copies-differ"):
+    return next((each for each in pair.status(node)["diagnosis"]["findings"] if each["code"] == code), None)
 
 
 def expect_giving_way(pair, name, *naming):

@@ -1,6 +1,7 @@
 """The timer `compare-every`, and what is advised when copies differ."""
 from replication import Pair, routine
-from replication.comparisons import await_comparison, begin_comparing, difference_on, expect_giving_way, expect_only_reported
+from replication.comparisons import (await_comparison, begin_comparing, difference_on, expect_giving_way, expect_healing,
+                                     expect_only_reported, expect_preserved)
 from replication.mariadb_adapter import MariadbAdapter
 from replication.mariadb_samples import SAMPLES
 from replication.pair import LIMIT_S
@@ -27,8 +28,8 @@ def stop_repeating(pair, node):
 
 @scenario(daemons=False, fresh=True)
 def mariadb_is_compared_regularly(run):
-    """The timer finds the slightest difference, changes nothing, and its result outlasts a move and a restart."""
-    with Pair(run, MariadbAdapter(), write_interval_s=0.1) as pair:
+    """With strict, the timer finds the slightest difference, changes nothing, and its result outlasts a move and a restart."""
+    with Pair(run, MariadbAdapter("strict"), write_interval_s=0.1) as pair:
         primary = pair.settle()
         pair.adapter.sql(primary, SAMPLES + "CREATE TABLE shop.words SELECT 'a' AS word; "
                          "CREATE TABLE shop.times (at TIMESTAMP(6)); INSERT INTO shop.times VALUES (NOW(6)); "
@@ -40,10 +41,12 @@ def mariadb_is_compared_regularly(run):
         expect_only_reported(pair, "`typed`", "`words`", "`times`")
 
         primary = routine.move(pair)
+        primary.ctl("offline", "data", check=True, timeout=LIMIT_S)  # Otherwise the last server is killed while its commits wait.
         for node in pair.nodes:
             node.terminate()
         for node in pair.nodes:
             node.start(wait=False)
+        pair.wait("the group to start", lambda: primary.ctl("online", "data", timeout=LIMIT_S).returncode == 0)
         primary = pair.settle()
         run.expect(all(difference_on(pair, node) for node in pair.nodes), "the difference was forgotten")
 
@@ -56,6 +59,23 @@ def mariadb_is_compared_regularly(run):
         pair.settle()
         await_comparison(pair, "equal")
         run.expect(not difference_on(pair, primary), "the difference is still shown")
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_difference_is_healed(run):
+    """A column's default gives each server other values. The replica is rebuilt, and then serves the committed ones."""
+    with Pair(run, MariadbAdapter(), write_interval_s=0.1) as pair:
+        primary = pair.settle()
+        replica, query = pair.other(primary), "SELECT token FROM shop.users"
+        pair.adapter.sql(primary, "CREATE TABLE shop.users (n INT PRIMARY KEY); INSERT INTO shop.users VALUES (1); "
+                                  "ALTER TABLE shop.users ADD token CHAR(36) DEFAULT UUID()")
+        committed = pair.adapter.sql(primary, query)
+        own = pair.wait("the replica's value", lambda: pair.adapter.sql(replica, query))
+        run.expect(own != committed, "the copies do not differ")
+        begin_comparing(pair)
+        path = expect_healing(pair, "`users`")
+        run.expect(replica.run(["grep", "-rq", own.strip(), path]).returncode == 0, "the replica's former value is gone")
+        pair.run.expect(pair.adapter.sql(routine.move(pair), query) == committed, "the replica serves another value")
 
 
 @scenario(daemons=False, fresh=True)
@@ -77,7 +97,7 @@ def mariadb_comparison_gives_way(run):
 
 @scenario(daemons=False, fresh=True)
 def postgres_is_compared_regularly(run):
-    """Unlogged rows are no difference. The timer gives way to a lock and to the replay, and reports a changed byte."""
+    """Unlogged rows are no difference. The timer gives way to a lock and to the replay, and a changed byte causes a rebuild."""
     with Pair(run, PostgresAdapter(), start=False, write_interval_s=0.1) as pair:
         shell(pair, run.alpha, "pg_checksums -N --disable || true")
         pair.start()
@@ -99,12 +119,14 @@ def postgres_is_compared_regularly(run):
         replica.terminate()
         shell(pair, replica, f"LC_ALL=C sed -i s/needle/needly/ $PGDATA/{path}")
         replica.start()
-        expect_only_reported(pair, "public.words")
+        former = expect_healing(pair, "public.words")
+        run.expect(sql(replica, "SELECT word FROM words") == "needle", "the replica still differs")
+        run.expect(replica.run(["grep", "-q", "needly", f"{former}/{path}"]).returncode == 0, "the replica's former data is gone")
 
 
 @scenario(daemons=False, fresh=True)
 def redis_is_compared_regularly(run):
-    """Keys that expire or keep changing are no difference, and a changed value is only reported."""
+    """Keys that expire or keep changing are no difference, and a changed value causes one rebuild, but no second one."""
     def store_expiring_keys(connection):
         connection("EVAL", "for n = 1, 5000 do redis.call('SET', 'brief' .. n, n, 'PX', 8000 + 2 * n) end", 0)
 
@@ -113,5 +135,11 @@ def redis_is_compared_regularly(run):
         begin_comparing(pair)
         pair.ask(store_expiring_keys)
         await_comparison(pair, "equal")
-        plant_difference(pair, pair.other(primary), "SET", "created", "Yes")
-        expect_only_reported(pair, "database 0")
+        replica = pair.other(primary)
+        plant_difference(pair, replica, "SET", "created", "Planted")
+        former = expect_healing(pair, "database 0")
+        run.expect(replica.run(["grep", "-rq", "Planted", former]).returncode == 0, "the replica's former data is gone")
+        plant_difference(pair, replica, "SET", "created", "Again")
+        expect_preserved(pair, replica)
+        replica.run(["rm", "-r", former])
+        pair.wait("the finding to end", lambda: not difference_on(pair, replica, "data-preserved"))

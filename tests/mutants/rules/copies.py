@@ -81,6 +81,14 @@ mutant("given-up-copy-current", "A copy that is kept or awaits its replacement b
        (LEADER, "if («entries_.record->kept == standby || orders().replace[at(standby)]») return;", "false"))
 mutant("different-copy-current", "A replica stays current although it differs from the primary.",
        (QUESTIONS, "if («result.verdict != Verdict::different») return;", "true"))
+mutant("regular-difference-only-reported", "A replica that the regular comparison has found different stays current.",
+       (QUESTIONS, "if (is_scheduled && «resource_.replication.mode == ReplicationMode::strict») return;", "true"))
+mutant("differing-copy-overwritten", "A replica that differs is rebuilt by a driver that would not keep its data.",
+       (QUESTIONS, "return «own.contains(copy_sets_aside_key)» &&", "true"))
+mutant("second-difference-rebuilt", "A further difference causes a rebuild while a former copy is still set aside.",
+       (QUESTIONS, "&& «!has_earlier_one» &&", "true"))
+mutant("rebuilt-from-damaged-primary", "A replica that differs is rebuilt from a damaged primary without an operator.",
+       (QUESTIONS, "&& «!primary.contains(copy_damage_key)»;", "true"))
 mutant("lone-node-adopts-its-data", "At the first start, a node that is alone chooses data that clusterd did not write.",
        (LEADER, "!has_data(chosen) || «copy(chosen)->state.foreign»)", "false"))
 mutant("half-rebuilt-copy-chosen", "`copy use` is accepted for a copy whose rebuild was interrupted.",

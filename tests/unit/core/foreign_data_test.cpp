@@ -1,5 +1,6 @@
 // Data that clusterd did not write, and `clusterctl copy use|rebuild|verify`, in the simulator.
 #include "clusterd/core/model/copy_comparison.hpp"
+#include "clusterd/core/model/copy_faults.hpp"
 #include "clusterd/core/model/copy_proof.hpp"
 #include "clusterd/core/placement/copy_commands.hpp"
 #include "tests/unit/core/synced_pair.hpp"
@@ -162,11 +163,38 @@ LastComparison last_comparison(ReplicatedPair& pair, NodeIndex node) {
     return LastComparison::read(pair.cluster.machine(node).node->decision()->copies.at("store").properties);
 }
 
-TEST(CopyCommands, AScheduledComparisonOnlyReportsAndItsResultOutlastsAMove) {
-    SyncedPair pair;
+void find_difference_regularly(SyncedPair& pair) {
     pair.service.behaviour.copies_differ = true;
     pair.cluster.command(alpha, Command{scheduled_comparison_prefix, Verb::verify, "store"});
     pair.run(5 * second);
+}
+
+TEST(CopyCommands, AScheduledComparisonRebuildsAReplicaThatCanSetItsDataAside) {
+    SyncedPair pair;
+    pair.server(beta).attributes[copy_sets_aside_key] = "1";
+    find_difference_regularly(pair);
+    EXPECT_TRUE(pair.becomes_synced());
+    EXPECT_EQ(pair.cluster.memory.probes["a replica was rebuilt"], 1U);
+    EXPECT_EQ(last_comparison(pair, alpha).differences, "");
+}
+
+TEST(CopyCommands, OtherwiseAScheduledComparisonPreservesTheReplica) {
+    using Fact = std::pair<NodeIndex, char const*>;
+    for (auto const& [node, key] :
+         {Fact{alpha, differing_copy_key}, {beta, differing_copy_key}, {alpha, copy_damage_key}, {beta, ""}}) {
+        SyncedPair pair;
+        if (*key != '\0') pair.server(beta).attributes[copy_sets_aside_key] = pair.server(node).attributes[key] = "1";
+        find_difference_regularly(pair);
+        EXPECT_FALSE(pair.becomes_synced()) << key;
+        EXPECT_EQ(pair.cluster.memory.probes["a replica was rebuilt"], 0U) << key;
+        pair.cluster.leave(alpha);
+        EXPECT_FALSE(pair.becomes_primary(beta)) << key;
+    }
+}
+
+TEST(CopyCommands, WithStrictAScheduledComparisonOnlyReportsAndItsResultOutlastsAMove) {
+    SyncedPair pair({.mode = ReplicationMode::strict});
+    find_difference_regularly(pair);
     EXPECT_EQ(last_comparison(pair, beta).verdict, ComparisonState::Verdict::different);
     EXPECT_TRUE(pair.is_in_sync());
     EXPECT_EQ(pair.order(alpha, Verb::move, "db", "beta"), Outcome::done);

@@ -81,10 +81,10 @@ TEST_F(AuditBeforeAdoption, TheHashOfAKeyIsNotShown) {
 
 TEST_F(AuditBeforeAdoption, RowLoggingNeedsKeysAndAnUpgradedPeer) {
     audit();
-    EXPECT_EQ(plan_.attributes, (editing::Attributes{{"compare-every", "1d"}}));
+    EXPECT_TRUE(plan_.attributes.empty());
     own_.allows_row_logging = true;
     audit();
-    EXPECT_EQ(plan_.attributes.size(), 2U);
+    EXPECT_EQ(plan_.attributes.size(), 1U);
     plan_.attributes.clear();
     peer_is_old_ = true;
     EXPECT_EQ(audit(), "");

@@ -106,8 +106,6 @@ void audit_adoption(AdoptionPlan& plan, AdoptionOptions const& desired, AskAbout
         limit_needs_to_scope(*own, scope);
         findings = unmet_needs(own->needs, {plan.primary, own->provisions}, {plan.replica, theirs->provisions});
         if (!theirs->error.empty() && !scope.installs_server) findings.push_back(incomplete_audit(plan.replica, theirs->error));
-        // An older version could not read these attributes.
-        plan.attributes = {{"compare-every", "1d"}};
         if (own->allows_row_logging) plan.attributes.emplace_back("binlog-format", "row");
     } else {
         findings.push_back(incomplete_audit(own ? plan.replica : plan.primary, "its clusterd is older, or does not respond"));

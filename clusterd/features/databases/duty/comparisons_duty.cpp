@@ -61,6 +61,9 @@ public:
             comparison.running = ComparisonState::read(properties).runs();
             comparison.store(replication);
             if (auto finding = difference_finding(status, resource)) status.warn(std::move(*finding));
+            for (NodeIndex const node : {NodeIndex::a, NodeIndex::b})
+                if (auto finding = finding_of_differing_copy(status, resource, node, copy_property(properties, rebuilt_for_key)))
+                    status.warn(std::move(*finding));
         }
     }
 
@@ -78,8 +81,9 @@ private:
         if (!config) return;
         for (GroupSpec const& group : config->spec.groups)
             for (ResourceSpec const& resource : group.resources)
-                if (resource.traits.replicated && resource.attributes.contains("compare-every"))
-                    timers_[resource.name] = {group.name, Attributes(resource.attributes).duration("compare-every", {})};
+                if (resource.traits.replicated && !resource.traits.agent_replicates)
+                    timers_[resource.name] = {group.name,
+                                              Attributes(resource.attributes).duration("compare-every", std::chrono::days(1))};
     }
 
     bool may_compare(Decision const& decision, std::string const& group, std::string const& resource) const {
@@ -98,7 +102,7 @@ private:
         command.verb = Verb::verify;
         command.target = resource;
         command.user = "the timer compare-every";
-        command.reason = "it only reports";
+        command.reason = "the regular comparison is due";
         context_.order(event::CommandGiven{std::move(command)});
     }
 

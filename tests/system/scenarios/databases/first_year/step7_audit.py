@@ -32,7 +32,6 @@ def adopt(db, add):
     screen = screen_of(db, add, 0)
     db.point_clients_to(None)
     db.settle()
-    mentions(screen, 'compare-every="1d"')
     return screen
 
 
