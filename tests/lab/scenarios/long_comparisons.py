@@ -1,5 +1,6 @@
 """The timer `compare-every`, and what is advised when copies differ."""
 from replication import Pair, routine
+from replication.adapter import DATA
 from replication.comparisons import (await_comparison, begin_comparing, difference_on, expect_giving_way, expect_healing,
                                      expect_only_reported, expect_preserved)
 from replication.mariadb_adapter import MariadbAdapter
@@ -63,7 +64,7 @@ def mariadb_is_compared_regularly(run):
 
 @scenario(daemons=False, fresh=True)
 def mariadb_difference_is_healed(run):
-    """A column's default gives each server other values. The replica is rebuilt, and then serves the committed ones."""
+    """A column's default gives each server other values. The replica is rebuilt once there is room, and serves the committed."""
     with Pair(run, MariadbAdapter(), write_interval_s=0.1) as pair:
         primary = pair.settle()
         replica, query = pair.other(primary), "SELECT token FROM shop.users"
@@ -72,7 +73,13 @@ def mariadb_difference_is_healed(run):
         committed = pair.adapter.sql(primary, query)
         own = pair.wait("the replica's value", lambda: pair.adapter.sql(replica, query))
         run.expect(own != committed, "the copies do not differ")
+        replica.run(["sh", "-c", f"cd {DATA}; fallocate -l $(($(df --output=avail -m . | tail -n 1) - 60))M ballast"], check=True)
         begin_comparing(pair)
+        pair.wait("the lack of room", lambda: "MiB more of free space" in " ".join(primary.ctl("status").stdout.split()))
+        run.step(primary.ctl("status").stdout)
+        run.expect(primary.ctl("move", "data").returncode == 5, "the group has moved to a copy that differs")
+        run.expect(pair.adapter.sql(replica, query) == own, "the replica was changed without room for both copies")
+        replica.run(["rm", f"{DATA}/ballast"])
         path = expect_healing(pair, "`users`")
         run.expect(replica.run(["grep", "-rq", own.strip(), path]).returncode == 0, "the replica's former value is gone")
         pair.run.expect(pair.adapter.sql(routine.move(pair), query) == committed, "the replica serves another value")

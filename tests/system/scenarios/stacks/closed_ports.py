@@ -10,10 +10,11 @@ from tools import wait_for
 
 from .applications import Lemp, Tomcat, Webmail
 from .catalogue import STACKS
+from .receivers import ListServer, TicketSystem
 
 pytestmark = pytest.mark.pair(stage="installed", short_timers=True)
 FIREWALLS = {"nftables": Nftables, "ufw": Ufw, "firewalld": Firewalld}
-PUBLIC = {Webmail: (22, 25, 80)}
+PUBLIC = {Webmail: (22, 25, 80), ListServer: (22, 25), TicketSystem: (22, 25, 80)}
 
 
 def case(name, kind, firewall, release="bare"):
@@ -22,11 +23,14 @@ def case(name, kind, firewall, release="bare"):
 
 
 def add_admin_port(node):
-    if "nginx" in node.sh("ls /etc"):
+    installed = node.sh("ls /usr/sbin").split()
+    if "nginx" in installed:
         node.write("/etc/nginx/conf.d/admin.conf", f"server {{ listen {ADMIN_PORT}; return 200 admin; }}\n")
         node.sh("systemctl restart nginx")
-    else:
+    elif "apache2" in installed:
         node.sh(f"echo Listen {ADMIN_PORT} >>/etc/apache2/ports.conf; systemctl restart apache2")
+    else:
+        node.sh(f"postconf -M '{ADMIN_PORT}/inet={ADMIN_PORT} inet n - y - - smtpd'; systemctl restart postfix")
     wait_for("the admin port", lambda: ADMIN_PORT in listening_ports(node))
 
 
