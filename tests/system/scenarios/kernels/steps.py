@@ -9,7 +9,7 @@ from harness.votes import QUORUM
 from tools import wait_for
 
 SPARE, COMMON = "/dev/spare", "/dev/common"  # A disk that each node has for itself, and one that both have.
-CONFIGURATION = """<cluster name="site">
+CONFIGURATION = """<cluster name="site"{attributes}>
   <node name="alpha"><link address="10.0.0.11"/></node>
   <node name="beta"><link address="10.0.0.12"/></node>
   <quorum disk="{quorum}"/>
@@ -33,13 +33,13 @@ def app(resources='<dummy name="idle"/>', order="depends"):
     return f'<group name="app" preferred="alpha" order="{order}">{resources}</group>'
 
 
-def start(pair, elements, permit_s=15):
+def start(pair, elements, permit_s=15, attributes=""):
     """A busy host can stop a machine for many seconds, so the permit is long."""
     if not pair.alpha.on():
         pair.install_and_boot()
     permit = permit_s * 1000
     pair.start(CONFIGURATION.format(quorum=QUORUM, heartbeat=permit // 16, suspect=permit // 3, permit=permit, kill=permit // 8,
-                                    elements=elements), "site")
+                                    elements=elements, attributes=attributes and f" {attributes}"), "site")
     for group in re.findall(r'<group name="(.*?)"', elements):
         pair.await_online(group, on=pair.alpha, limit=300)
 

@@ -1,13 +1,15 @@
 """A mirror in the tunnel, with the WireGuard of Debian's kernel."""
 import re
+import shutil
 
 import pytest
 
 from harness.direct_cable import DirectCable, direct_address
 from harness.network import switch_drops
 from harness.output import announce
+from harness.packages import package_of
 from harness.votes import QUORUM
-from scenarios.kernels.steps import SPARE, app, await_mirror, await_owner
+from scenarios.kernels.steps import SPARE, app, await_mirror, await_owner, move, start
 from tools import wait_for
 from wire_tap import WireTap
 
@@ -21,6 +23,8 @@ CONFIGURATION = """<cluster name="site">
 </cluster>
 """
 DRBD, SECRET, CABLE, LAN = 7789, "a-planted-secret", "192.168.50", "10.0.0"
+WRITER = f"""while echo {SECRET} | dd of=/srv/data/lines oflag=append,dsync conv=notrunc status=none
+do printf . >>/host/acknowledged; sleep 1; done"""
 
 
 def write(node, name):
@@ -84,3 +88,30 @@ def test_mirror(pair):
         beta.write("/root/private.xml", re.sub(r'(address="192[\d.]+")', r'\1 private="yes"', beta.sh("clusterctl show config")))
         beta.clusterctl("apply /root/private.xml --yes")
         wait_for("clear text", lambda: write(beta, "clear") or SECRET.encode() in tap.clear[DRBD], 60, 1)
+
+
+def test_upgrade(older, pair):
+    """The last release's mirror changes to the tunnel under a writer, and DRBD does not notice."""
+    alpha, beta = pair.both
+    for node in pair.both:
+        node.add_own_disk(SPARE, "32M")
+        shutil.copy(package_of(older), node.root + "/root/clusterd.deb")
+    start(pair, app(), attributes='defaults="0.7"')
+    alpha.clusterctl(f"add mirror {SPARE} --mount /srv/data --group app --yes")
+    await_mirror(pair)
+    (alpha.shared / "writer").write_text(WRITER)
+    with WireTap([node.address for node in pair.both]) as tap:
+        alpha.sh("dmesg --clear; systemd-run --unit writer bash /host/writer")
+        wait_for("clear text", lambda: SECRET.encode() in tap.clear[DRBD], 60, 1)
+        for node in (beta, alpha):
+            announce(f"The upgrade of {node.name}")
+            shutil.copy(pair.package, node.shared / "clusterd.deb")
+            node.sh("dpkg --install /host/clusterd.deb; sync", timeout=300)
+        for node in pair.both:
+            wait_for("the change", lambda node=node: "uses the encrypted tunnel" in node.sh("clusterctl events"), 180, 5)
+        await_path(pair, tap, alpha, LAN)
+        assert DRBD not in tap.clear
+    alpha.sh("systemctl is-active writer; systemctl stop writer")
+    assert "conn(" not in alpha.sh("dmesg"), "the mirror has reconnected"
+    move(beta)
+    assert int(beta.sh("wc -l </srv/data/lines")) >= len((alpha.shared / "acknowledged").read_text()) > 0
