@@ -46,7 +46,7 @@ bool TroubleWatch::complete(Instant now, CopyState& state) {
     bool const busy = state.role == CopyRole::rebuilding || state.role == CopyRole::starting;
     if (std::exchange(role_, state.role) == CopyRole::rebuilding) rebuild_failure_ = busy ? "" : state.message;
     bool const unblocked = was_blocked && obstacle_.empty();
-    if (state.streaming || state.role == CopyRole::primary || unblocked) {
+    if ((state.streaming && !state.needs_rebuild) || state.role == CopyRole::primary || unblocked) {
         join_failure_.clear();
         rebuild_failure_.clear();
         hindered_since_ = forever;

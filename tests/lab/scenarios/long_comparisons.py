@@ -73,7 +73,7 @@ def mariadb_difference_is_healed(run):
         committed = pair.adapter.sql(primary, query)
         own = pair.wait("the replica's value", lambda: pair.adapter.sql(replica, query))
         run.expect(own != committed, "the copies do not differ")
-        replica.run(["sh", "-c", f"cd {DATA}; fallocate -l $(($(df --output=avail -m . | tail -n 1) - 60))M ballast"], check=True)
+        replica.run(["sh", "-c", f"cd {DATA}; fallocate -l $(($(df --output=avail -m . | tail -n 1) - 40))M ballast"], check=True)
         begin_comparing(pair)
         pair.wait("the lack of room", lambda: "MiB more of free space" in " ".join(primary.ctl("status").stdout.split()))
         run.step(primary.ctl("status").stdout)
