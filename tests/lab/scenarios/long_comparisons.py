@@ -104,7 +104,7 @@ def mariadb_comparison_gives_way(run):
 
 @scenario(daemons=False, fresh=True)
 def postgres_is_compared_regularly(run):
-    """Unlogged rows are no difference. The timer gives way to a lock and to the replay, and a changed byte causes a rebuild."""
+    """Unlogged rows are no difference. The comparison gives up for a lock, and a changed byte causes a rebuild."""
     with Pair(run, PostgresAdapter(), start=False, write_interval_s=0.1) as pair:
         shell(pair, run.alpha, "pg_checksums -N --disable || true")
         pair.start()
